@@ -193,6 +193,12 @@ struct KeyChange {
     payload: Vec<u8>,
 }
 
+impl KeyChange {
+    fn is_recovery(&self) -> bool {
+        self.change == Change::Recovery
+    }
+}
+
 impl Agency {
     /// Verifies an agency's statements, which start with the inception.
     pub fn open(statements: Vec<Vec<u8>>) -> Result<Self, AgencyError> {
@@ -218,8 +224,8 @@ impl Agency {
         if self.statements.len() >= STATEMENTS_MAX {
             return Err(AgencyError::TooMany { statements: self.statements.len() + 1 });
         }
-        let before: usize = self.statements.iter().map(Vec::len).sum();
-        let bytes = before.saturating_add(statement.len());
+        let chain_bytes: usize = self.statements.iter().map(Vec::len).sum();
+        let bytes = chain_bytes.saturating_add(statement.len());
         if bytes > STATEMENTS_BYTES_MAX {
             return Err(AgencyError::TooLong { bytes });
         }
@@ -249,10 +255,10 @@ impl Agency {
     pub fn sign_recovery(&self, keys: &Keys, recovery_keys: &[SecretKey]) -> Vec<u8> {
         let payload = self.change(keys, Change::Recovery);
 
-        let mut by: Vec<&SecretKey> = recovery_keys.iter().collect();
-        by.sort_by_key(|key| *key.public().as_bytes());
+        let mut signers: Vec<&SecretKey> = recovery_keys.iter().collect();
+        signers.sort_by_key(|key| *key.public().as_bytes());
         let sign = |key| cose::sign(key, Domain::Recovery, SCOPE, &payload);
-        combine_signatures(by.into_iter().map(sign).collect())
+        combine_signatures(signers.into_iter().map(sign).collect())
     }
 
     fn change(&self, keys: &Keys, change: Change) -> Vec<u8> {
@@ -308,6 +314,7 @@ impl Agency {
         signers.sort_unstable_by_key(|key| *key.as_bytes());
         signers.dedup();
 
+        // The signatures must be in the order of their keys, so each key is tried only once.
         let mut untried = signers.into_iter();
         for signature in &signed.signatures {
             let has_signed =
@@ -354,10 +361,10 @@ impl Agency {
     /// extends the other, the longer wins. Otherwise, at the first difference, a recovery beats a
     /// rotation, and then the greater payload wins.
     pub fn preferred(&self, other: &Self) -> Ordering {
-        let is_recovery = |later: &KeyChange| later.change == Change::Recovery;
         for (ours, theirs) in self.later.iter().zip(&other.later) {
-            let order =
-                (is_recovery(ours), &ours.payload).cmp(&(is_recovery(theirs), &theirs.payload));
+            // A recovery beats a rotation, and then the greater payload wins.
+            let by_kind = ours.is_recovery().cmp(&theirs.is_recovery());
+            let order = by_kind.then_with(|| ours.payload.cmp(&theirs.payload));
             if order != Ordering::Equal {
                 return order;
             }

@@ -9,7 +9,7 @@ use serde_bytes::{ByteArray, ByteBuf};
 use crate::agency::{Agency, AgencyError};
 use crate::codec::{self, CodecError};
 use crate::fork::Fork;
-use crate::head::{Head, HeadError};
+use crate::head::{Head, HeadError, Rank};
 use crate::id::{AgencyId, FederationId};
 use crate::record::{Position, Record, RecordKind};
 use crate::set_digest::SetDigest;
@@ -96,6 +96,42 @@ impl Catalogue {
         self.agency.id()
     }
 
+    /// Returns the position of the held head, or [`Position::START`] if there is none.
+    pub(crate) fn held_position(&self) -> Position {
+        self.head.as_ref().map_or(Position::START, Head::position)
+    }
+
+    /// Returns the sequence number up to which the held head has pruned withdrawals.
+    pub(crate) fn held_floor(&self) -> u64 {
+        self.head.as_ref().map_or(0, |head| head.commitment().floor)
+    }
+
+    /// Returns the held head and the claimed head, in that order.
+    pub(crate) fn known_heads(&self) -> impl DoubleEndedIterator<Item = &Head> {
+        self.head.iter().chain(&self.claimed)
+    }
+
+    /// Returns whether a head is held or claimed.
+    pub(crate) fn has_known_head(&self) -> bool {
+        self.head.is_some() || self.claimed.is_some()
+    }
+
+    /// Returns the highest rank among the held head and the claimed head.
+    pub(crate) fn newest_rank(&self) -> Option<Rank> {
+        self.known_heads().map(Head::rank).max()
+    }
+
+    /// Returns the number of stored records, including withdrawals.
+    pub(crate) fn record_count(&self) -> u64 {
+        self.live_count.saturating_add(self.withdrawal_count)
+    }
+
+    /// Moves the cursor to the start, so that every record is fetched and verified again.
+    pub(crate) fn rewind(&mut self) {
+        self.cursor = Position::START;
+        self.checked = Position::START;
+    }
+
     /// Adopts a longer or preferred chain of key statements. Returns whether that invalidated a
     /// head.
     pub(crate) fn rekey(&mut self, agency: Agency, federation: &FederationId) -> bool {
@@ -103,16 +139,15 @@ impl Catalogue {
 
         // A claimed head signed by an earlier key is void.
         let key_index = self.agency.key_index();
-        let is_void = |head: &mut Head| head.key_index() < key_index;
-        let is_claim_void = self.claimed.take_if(is_void).is_some();
+        let is_claim_void = self.claimed.take_if(|head| head.key_index() < key_index).is_some();
 
         // Heads signed on an overruled chain are invalid.
-        let signer = &self.agency;
-        let is_foreign = |head: &mut Head| head.verify(signer, federation).is_err();
-        let is_claim_overruled = self.claimed.take_if(is_foreign).is_some();
-        let is_valid = |head: &Head| head.verify(signer, federation).is_ok();
-        self.fork.take_if(|fork| !fork.heads().into_iter().all(is_valid));
-        self.head.take_if(is_foreign).is_some() || is_claim_void || is_claim_overruled
+        let is_overruled = |head: &Head| head.verify(&self.agency, federation).is_err();
+        let is_claim_overruled = self.claimed.take_if(|head| is_overruled(head)).is_some();
+        let is_head_overruled = self.head.take_if(|head| is_overruled(head)).is_some();
+        self.fork.take_if(|fork| fork.heads().into_iter().any(is_overruled));
+
+        is_claim_void || is_claim_overruled || is_head_overruled
     }
 
     /// Counts a record that is being added.
@@ -156,6 +191,11 @@ impl Catalogue {
         }
     }
 
+    /// Advances the cursor to a head, which adds no record that needs verification.
+    pub(crate) fn advance_to_head(&mut self, head: &Head) {
+        self.advance(head.position(), true);
+    }
+
     /// Returns whether the signature of every stored record has been checked.
     pub fn is_checked(&self) -> bool {
         self.checked >= self.cursor
@@ -186,24 +226,26 @@ impl Catalogue {
 
     /// Returns the bytes to save.
     pub fn encode(&self) -> Vec<u8> {
-        let head = |head: Option<&Head>| {
-            ByteBuf::from(head.map_or(Vec::new(), |head| head.bytes().to_vec()))
+        let encode_head = |head: Option<&Head>| match head {
+            Some(head) => ByteBuf::from(head.bytes()),
+            None => ByteBuf::new(),
         };
-        let fork = self.fork.as_ref().map(Fork::heads);
-        let set: [u8; SetDigest::BYTES] =
+        let fork_heads = self.fork.as_ref().map(Fork::heads);
+        let digest_state: [u8; SetDigest::BYTES] =
             self.set.to_bytes().try_into().expect("the state has a fixed length");
+
         codec::encode(&Saved(
             self.agency.statements().iter().cloned().map(ByteBuf::from).collect(),
-            head(self.head.as_ref()),
-            head(self.claimed.as_ref()),
+            encode_head(self.head.as_ref()),
+            encode_head(self.claimed.as_ref()),
             (self.cursor.epoch, self.cursor.seq),
             (self.checked.epoch, self.checked.seq),
-            ByteArray::new(set),
+            ByteArray::new(digest_state),
             self.live_count,
             self.withdrawal_count,
             self.bytes,
-            head(fork.map(|[one, _]| one)),
-            head(fork.map(|[_, other]| other)),
+            encode_head(fork_heads.map(|[first, _]| first)),
+            encode_head(fork_heads.map(|[_, second]| second)),
         ))
     }
 
@@ -225,7 +267,7 @@ impl Catalogue {
         ) = codec::decode(bytes, SAVED_BYTES_MAX)?;
         let agency = Agency::open(statements.into_iter().map(ByteBuf::into_vec).collect())?;
 
-        let read = |bytes: ByteBuf| -> Result<Option<Head>, HeadError> {
+        let decode_valid_head = |bytes: ByteBuf| -> Result<Option<Head>, HeadError> {
             // Empty bytes stand for an absent head.
             if bytes.is_empty() {
                 return Ok(None);
@@ -233,20 +275,20 @@ impl Catalogue {
             let head = Head::decode(bytes.into_vec())?;
             Ok(Some(head).filter(|head| head.verify(&agency, federation).is_ok()))
         };
-        let position = |(epoch, seq)| Position { epoch, seq };
-        let fork = match (read(fork_first)?, read(fork_second)?) {
+        let to_position = |(epoch, seq)| Position { epoch, seq };
+        let fork = match (decode_valid_head(fork_first)?, decode_valid_head(fork_second)?) {
             (Some(first), Some(second)) => Fork::between(&first, &second),
             _ => None,
         };
-        let head = read(head)?;
-        let claimed = read(claimed)?;
+        let head = decode_valid_head(head)?;
+        let claimed = decode_valid_head(claimed)?;
 
         Ok(Self {
             agency,
             head,
             claimed,
-            cursor: position(cursor),
-            checked: position(checked),
+            cursor: to_position(cursor),
+            checked: to_position(checked),
             fork,
             set: SetDigest::from_bytes(&set),
             live_count,

@@ -57,8 +57,8 @@ pub(crate) fn encoded_length<T: Serialize>(value: &T) -> usize {
     length
 }
 
-/// Passes the encoding of `value` to `take`, in pieces.
-fn encode_to<T: Serialize>(value: &T, take: impl FnMut(&[u8])) {
+/// Passes the encoding of `value` to `consume`, in pieces.
+fn encode_to<T: Serialize>(value: &T, consume: impl FnMut(&[u8])) {
     struct Pieces<F>(F);
 
     impl<F: FnMut(&[u8])> Write for Pieces<F> {
@@ -79,7 +79,7 @@ fn encode_to<T: Serialize>(value: &T, take: impl FnMut(&[u8])) {
     }
 
     value
-        .serialize(&mut Serializer::new(IoWrite::new(Pieces(take))))
+        .serialize(&mut Serializer::new(IoWrite::new(Pieces(consume))))
         .expect("encoding our types to memory cannot fail");
 }
 
@@ -95,10 +95,15 @@ pub(crate) fn decode<'a, T: Serialize + Deserialize<'a>>(
     let value: T = serde_cbor::from_slice(bytes)
         .map_err(|error| CodecError::Malformed { offset: error.offset() })?;
 
-    // Encode the value again, and compare each piece with the input. A mismatch leaves `None`.
-    let mut rest = Some(bytes);
-    encode_to(&value, |piece| rest = rest.and_then(|rest| rest.strip_prefix(piece)));
-    if rest.is_some_and(<[u8]>::is_empty) { Ok(value) } else { Err(CodecError::NotDeterministic) }
+    if encodes_to(&value, bytes) { Ok(value) } else { Err(CodecError::NotDeterministic) }
+}
+
+/// Returns whether `bytes` are exactly the encoding of `value`, without allocating that.
+fn encodes_to<T: Serialize>(value: &T, bytes: &[u8]) -> bool {
+    // A piece that does not match leaves `None`.
+    let mut unmatched = Some(bytes);
+    encode_to(value, |piece| unmatched = unmatched.and_then(|rest| rest.strip_prefix(piece)));
+    unmatched.is_some_and(<[u8]>::is_empty)
 }
 
 /// A CBOR data item. An array has only its length, and its elements follow as further items.
@@ -130,9 +135,35 @@ impl<'a> Items<'a> {
     /// Reads the next item (RFC 8949, section 3).
     #[inline]
     pub(crate) fn item(&mut self) -> Result<Item<'a>, CodecError> {
+        const UNSIGNED: u8 = 0;
+        const TEXT: u8 = 3;
+        const ARRAY: u8 = 4;
+        const SIMPLE: u8 = 7;
+        const NULL: u32 = 22;
+
+        // The high three bits are the major type, and the low five begin the argument.
         let [initial] = self.take()?;
-        // The low five bits are the argument, or select its width. Its shortest form is required.
-        let (argument, argument_min) = match initial & 0x1f {
+        let major_type = initial >> 5;
+        let argument = self.read_argument(initial & 0x1f)?;
+        let length = usize::try_from(argument).unwrap_or(usize::MAX);
+
+        match major_type {
+            UNSIGNED => Ok(Item::Unsigned(argument)),
+            TEXT => {
+                let bytes = self.rest.split_off(..length).ok_or_else(|| self.malformed())?;
+                simdutf8::basic::from_utf8(bytes).map(Item::Text).map_err(|_| self.malformed())
+            }
+            ARRAY => Ok(Item::Array(length)),
+            SIMPLE if argument == NULL => Ok(Item::Null),
+            _ => Err(self.malformed()),
+        }
+    }
+
+    /// Reads an item's argument, given the low five bits of its first byte.
+    #[inline]
+    fn read_argument(&mut self, low_bits: u8) -> Result<u32, CodecError> {
+        // The bits are the argument itself, or select its width. Its shortest form is required.
+        let (argument, argument_min) = match low_bits {
             short @ 0..24 => (short.into(), 0),
             24 => (u8::from_be_bytes(self.take()?).into(), 24),
             25 => (u16::from_be_bytes(self.take()?).into(), 1 << 8),
@@ -142,22 +173,7 @@ impl<'a> Items<'a> {
         if argument < argument_min {
             return Err(CodecError::NotDeterministic);
         }
-
-        let length = usize::try_from(argument).unwrap_or(usize::MAX);
-        // The high three bits are the major type. In type 7, the simple value 22 is null.
-        match initial >> 5 {
-            0 => Ok(Item::Unsigned(argument)),
-            3 => {
-                let text = self
-                    .rest
-                    .split_off(..length)
-                    .and_then(|text| simdutf8::basic::from_utf8(text).ok());
-                text.map(Item::Text).ok_or_else(|| self.malformed())
-            }
-            4 => Ok(Item::Array(length)),
-            7 if argument == 22 => Ok(Item::Null),
-            _ => Err(self.malformed()),
-        }
+        Ok(argument)
     }
 
     /// Reads the next item, and fails unless it equals `item`.

@@ -87,6 +87,11 @@ impl Uses {
     }
 }
 
+/// Returns whether a search is within its limits. `days` counts days within one month.
+fn is_valid_search(words: &str, days: u8) -> bool {
+    (1..=SEARCH_WORDS_BYTES_MAX).contains(&words.len()) && (1..=31).contains(&days)
+}
+
 impl Counts {
     /// Returns the IRI of the counts of a month.
     pub fn iri(month: &str) -> String {
@@ -113,16 +118,13 @@ impl Counts {
         let (month, datasets, others, searches): WireCounts =
             codec::decode(bytes, RECORD_BYTES_MAX)?;
 
-        // The strict order also rules out duplicates. `days` counts days within the month.
-        let is_sound = is_month(&month)
-            && datasets.len() <= COUNTED_DATASETS_MAX
-            && datasets.is_sorted_by(|(dataset, _), (next, _)| dataset < next)
-            && searches.len() <= COUNTED_SEARCHES_MAX
+        // The strict order also rules out duplicates.
+        let are_datasets_valid = datasets.len() <= COUNTED_DATASETS_MAX
+            && datasets.is_sorted_by(|(dataset, _), (next, _)| dataset < next);
+        let are_searches_valid = searches.len() <= COUNTED_SEARCHES_MAX
             && searches.is_sorted_by(|(words, _), (next, _)| words < next)
-            && searches.iter().all(|(words, days)| {
-                (1..=SEARCH_WORDS_BYTES_MAX).contains(&words.len()) && (1..=31).contains(days)
-            });
-        if !is_sound {
+            && searches.iter().all(|(words, days)| is_valid_search(words, *days));
+        if !(is_month(&month) && are_datasets_valid && are_searches_valid) {
             return Err(CodecError::Invalid("counts that cannot have been counted"));
         }
 

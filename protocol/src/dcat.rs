@@ -235,18 +235,16 @@ impl Text {
     /// Returns the text in the first of `languages` that has one. Falls back to the first untagged
     /// text, and then to any. `sv` matches `sv-SE`.
     pub fn in_languages<'a>(texts: &'a [Self], languages: &[&str]) -> Option<&'a str> {
-        let is_in = |text: &Self, wanted: &str| {
-            text.language
-                .as_deref()
-                .and_then(|tag| tag.split('-').next())
-                .is_some_and(|tag| tag.eq_ignore_ascii_case(wanted))
-        };
-        languages
-            .iter()
-            .find_map(|wanted| texts.iter().find(|text| is_in(text, wanted)))
-            .or_else(|| texts.iter().find(|text| text.language.is_none()))
-            .or_else(|| texts.first())
-            .map(|text| text.text.as_str())
+        let in_language = |language: &&str| texts.iter().find(|text| text.is_in(language));
+        let untagged = || texts.iter().find(|text| text.language.is_none());
+        let best = languages.iter().find_map(in_language).or_else(untagged).or(texts.first())?;
+        Some(&best.text)
+    }
+
+    /// Returns whether its language tag begins with `language`, as `sv-SE` does with `sv`.
+    fn is_in(&self, language: &str) -> bool {
+        let primary = self.language.as_deref().and_then(|tag| tag.split('-').next());
+        primary.is_some_and(|primary| primary.eq_ignore_ascii_case(language))
     }
 }
 
@@ -259,6 +257,13 @@ fn values(objects: &[Object]) -> Vec<String> {
 
 fn first(objects: &[Object]) -> Option<String> {
     objects.iter().find_map(Object::text).map(str::to_owned)
+}
+
+fn without_scheme(scheme: &str, addresses: &[String]) -> Vec<String> {
+    addresses
+        .iter()
+        .map(|address| address.strip_prefix(scheme).unwrap_or(address).to_owned())
+        .collect()
 }
 
 fn texts(objects: &[Object]) -> Vec<Text> {
@@ -298,54 +303,52 @@ impl<'a> Graph<'a> {
 
     fn contact(&self, node: &Node) -> Contact {
         let objects_for = self.objects_of(node);
-        // A phone number or address is either an IRI or a node that contains the value. Such a
-        // node's own name is meaningless.
-        let addresses = |predicate| {
-            let value = |object: &Object| {
-                let inside =
-                    object.as_node().map(|nested| self.values(&nested, term::VCARD_HAS_VALUE));
-                match inside.filter(|values| !values.is_empty()) {
-                    Some(values) => values,
-                    None => object.text().map(str::to_owned).into_iter().collect(),
-                }
-            };
-            objects_for(predicate).iter().flat_map(value).collect::<Vec<_>>()
-        };
-
-        let without_scheme = |scheme: &str, values: Vec<String>| {
-            values
-                .iter()
-                .map(|value| value.strip_prefix(scheme).unwrap_or(value).to_owned())
-                .collect()
-        };
+        let mut emails = self.addresses(objects_for(term::VCARD_HAS_EMAIL));
         // Some publishers give a bare email address in place of a contact.
-        let bare_email = node.iri().filter(|iri| iri.starts_with("mailto:")).map(str::to_owned);
-        let emails = addresses(term::VCARD_HAS_EMAIL).into_iter().chain(bare_email);
+        emails.extend(node.iri().filter(|iri| iri.starts_with("mailto:")).map(str::to_owned));
+        let telephones = self.addresses(objects_for(term::VCARD_HAS_TELEPHONE));
 
         Contact {
             name: values(objects_for(term::VCARD_FN)),
-            email: without_scheme("mailto:", emails.collect()),
-            telephone: without_scheme("tel:", addresses(term::VCARD_HAS_TELEPHONE)),
-            url: addresses(term::VCARD_HAS_URL),
+            email: without_scheme("mailto:", &emails),
+            telephone: without_scheme("tel:", &telephones),
+            url: self.addresses(objects_for(term::VCARD_HAS_URL)),
         }
+    }
+
+    /// Returns the phone numbers or addresses among these objects.
+    fn addresses(&self, objects: &[Object]) -> Vec<String> {
+        let mut addresses = Vec::new();
+        for object in objects {
+            // Each is either an IRI or a node that contains the value. Such a node's own name is
+            // meaningless.
+            let contained =
+                object.as_node().map_or_default(|node| self.values(&node, term::VCARD_HAS_VALUE));
+            if contained.is_empty() {
+                addresses.extend(object.text().map(str::to_owned));
+            } else {
+                addresses.extend(contained);
+            }
+        }
+        addresses
+    }
+
+    /// Returns a blank node's value for the first of these predicates that it has.
+    fn label_of_blank(&self, number: u32, predicates: [&str; 2]) -> Option<String> {
+        let node = Node::Blank(number);
+        predicates.into_iter().find_map(|predicate| self.first(&node, predicate))
     }
 
     /// Returns an entity's places as IRIs or text. A blank node gives its label, if it has one.
     fn places(&self, entity: &Node) -> Vec<String> {
-        self.0
-            .objects(entity, term::DCTERMS_SPATIAL)
-            .iter()
-            .filter_map(|place| match place {
-                Object::Iri(iri) => Some(iri.clone()),
-                Object::Literal(literal) => Some(literal.text.clone()),
-                Object::Blank(number) => {
-                    let node = Node::Blank(*number);
-                    [term::SKOS_PREF_LABEL, term::RDFS_LABEL]
-                        .into_iter()
-                        .find_map(|label| self.first(&node, label))
-                }
-            })
-            .collect()
+        let name_of = |place: &Object| match place {
+            Object::Iri(iri) => Some(iri.clone()),
+            Object::Literal(literal) => Some(literal.text.clone()),
+            Object::Blank(number) => {
+                self.label_of_blank(*number, [term::SKOS_PREF_LABEL, term::RDFS_LABEL])
+            }
+        };
+        self.0.objects(entity, term::DCTERMS_SPATIAL).iter().filter_map(name_of).collect()
     }
 
     fn geometries(&self, entity: &Node) -> Vec<String> {
@@ -390,11 +393,7 @@ impl<'a> Graph<'a> {
         let mut values = values(objects);
         for object in objects {
             if let Object::Blank(number) = object {
-                let inner = Node::Blank(*number);
-                let label = [term::RDFS_LABEL, term::RDF_VALUE]
-                    .into_iter()
-                    .find_map(|label| self.first(&inner, label));
-                values.extend(label);
+                values.extend(self.label_of_blank(*number, [term::RDFS_LABEL, term::RDF_VALUE]));
             }
         }
         values

@@ -120,39 +120,45 @@ pub enum DescriptionError {
 /// One triple: subject, predicate, object.
 pub type Triple = (Node, String, Object);
 
+/// Sorts triples, removes duplicates, and groups them by subject and then by predicate.
+fn group_by_subject(mut triples: Vec<Triple>) -> Vec<Subject> {
+    triples.sort();
+    triples.dedup();
+
+    let mut subjects: Vec<Subject> = Vec::new();
+    for (name, predicate, object) in triples {
+        let predicate = Cow::Owned(predicate);
+        // After sorting, a triple can only belong to the last subject and its last property.
+        let Some(subject) = subjects.last_mut().filter(|last| last.name == name) else {
+            let properties = vec![Property { predicate, objects: smallvec![object] }];
+            subjects.push(Subject { name, properties });
+            continue;
+        };
+        match subject.properties.last_mut().filter(|last| last.predicate == predicate) {
+            Some(property) => property.objects.push(object),
+            None => subject.properties.push(Property { predicate, objects: smallvec![object] }),
+        }
+    }
+    subjects
+}
+
 impl Description {
     /// Builds the description of the entity `iri` from triples in any order.
     pub fn new(
         iri: &str,
         triples: impl IntoIterator<Item = Triple>,
     ) -> Result<Self, DescriptionError> {
-        let mut triples: Vec<Triple> = triples.into_iter().collect();
-        triples.sort();
-        triples.dedup();
-
-        let mut subjects: Vec<Subject> = Vec::new();
-        for (name, predicate, object) in triples {
-            let predicate = Cow::Owned(predicate);
-            let Some(subject) = subjects.last_mut().filter(|last| last.name == name) else {
-                let properties = vec![Property { predicate, objects: smallvec![object] }];
-                subjects.push(Subject { name, properties });
-                continue;
-            };
-            match subject.properties.last_mut().filter(|last| last.predicate == predicate) {
-                Some(property) => property.objects.push(object),
-                None => subject.properties.push(Property { predicate, objects: smallvec![object] }),
-            }
-        }
+        let mut subjects = group_by_subject(triples.into_iter().collect());
 
         // Move the entity to the front, and leave the other subjects in order.
-        let entity = subjects.iter().position(|subject| subject.name.iri() == Some(iri));
-        let through_entity = entity.and_then(|entity| subjects.get_mut(..=entity));
-        through_entity
-            .ok_or_else(|| DescriptionError::NothingAbout(iri.to_owned()))?
-            .rotate_right(1);
+        let entity_index = subjects.iter().position(|subject| subject.name.iri() == Some(iri));
+        let Some(through_entity) = entity_index.and_then(|index| subjects.get_mut(..=index)) else {
+            return Err(DescriptionError::NothingAbout(iri.to_owned()));
+        };
+        through_entity.rotate_right(1);
 
         let description = Self { subjects };
-        description.within_limits()?;
+        description.check_limits()?;
         let bytes = codec::encoded_length(&description.subjects);
         if bytes > DESCRIPTION_BYTES_MAX {
             return Err(DescriptionError::TooLarge { bytes });
@@ -222,7 +228,7 @@ impl Description {
     }
 
     /// Checks all limits except the encoded size.
-    fn within_limits(&self) -> Result<(), DescriptionError> {
+    fn check_limits(&self) -> Result<(), DescriptionError> {
         let triples = self.triples().count();
         if triples > TRIPLES_MAX {
             return Err(DescriptionError::TooManyTriples { triples });

@@ -348,7 +348,7 @@ impl Federation {
     /// Fails if an act is provably invalid, which is the sender's fault. The acts before it are
     /// kept.
     pub fn take(&mut self, acts: &[Vec<u8>]) -> Result<Vec<Act>, (Vec<Act>, FederationError)> {
-        let (new, refused) = self.take_any(acts, AnyAct::decode);
+        let (new, refused) = self.take_all(acts, AnyAct::decode);
         let new = new.into_iter().filter_map(AnyAct::into_plain).collect();
         match refused {
             Some(error) => Err((new, error)),
@@ -370,37 +370,50 @@ impl Federation {
         acts: &[Vec<u8>],
         decode: impl FnMut(&[u8], &FederationId) -> Result<AnyAct, FederationError>,
     ) -> (Vec<Vec<u8>>, Option<FederationError>) {
-        let (new, refused) = self.take_any(acts, decode);
+        let (new, refused) = self.take_all(acts, decode);
         (new.iter().map(|act| self.encode(act)).collect(), refused)
     }
 
-    fn take_any(
+    fn take_all(
+        &mut self,
+        acts: &[Vec<u8>],
+        decode: impl FnMut(&[u8], &FederationId) -> Result<AnyAct, FederationError>,
+    ) -> (Vec<AnyAct>, Option<FederationError>) {
+        // The acts before an invalid one are kept.
+        let mut new_acts = Vec::new();
+        let error = self.take_until_invalid(acts, decode, &mut new_acts).err();
+        let kept = if new_acts.is_empty() { new_acts } else { self.evaluate(new_acts) };
+        (kept, error)
+    }
+
+    /// Takes acts in any order, and adds the new ones to `new_acts`.
+    fn take_until_invalid(
         &mut self,
         acts: &[Vec<u8>],
         mut decode: impl FnMut(&[u8], &FederationId) -> Result<AnyAct, FederationError>,
-    ) -> (Vec<AnyAct>, Option<FederationError>) {
-        let mut new = Vec::new();
+        new_acts: &mut Vec<AnyAct>,
+    ) -> Result<(), FederationError> {
         let mut deferred = Vec::new();
-        let mut take = |bytes: &Vec<u8>| match decode(bytes, &self.id) {
-            Err(error) if error.is_from_later_version() => Ok(()),
-            act => self.take_or_defer(act?, &mut new, &mut deferred),
-        };
-        let mut refused = acts.iter().try_for_each(&mut take).err();
-
-        // Retry before evaluating: without its votes, a motion may exceed its mover's limit on
-        // pending motions.
-        while refused.is_none() && !deferred.is_empty() {
-            let before = new.len();
-            let retried = core::mem::take(&mut deferred);
-            let mut retried = retried.into_iter();
-            refused =
-                retried.try_for_each(|act| self.take_or_defer(act, &mut new, &mut deferred)).err();
-            if new.len() == before {
-                break;
+        for bytes in acts {
+            match decode(bytes, &self.id) {
+                Ok(act) => self.take_or_defer(act, new_acts, &mut deferred)?,
+                Err(error) if error.is_from_later_version() => {}
+                Err(error) => return Err(error),
             }
         }
 
-        (if new.is_empty() { new } else { self.evaluate(new) }, refused)
+        // Retry before evaluating: without its votes, a motion may exceed its mover's limit on
+        // pending motions.
+        while !deferred.is_empty() {
+            let count_before = new_acts.len();
+            for act in core::mem::take(&mut deferred) {
+                self.take_or_defer(act, new_acts, &mut deferred)?;
+            }
+            if new_acts.len() == count_before {
+                break;
+            }
+        }
+        Ok(())
     }
 
     fn take_or_defer(
@@ -409,7 +422,7 @@ impl Federation {
         new: &mut Vec<AnyAct>,
         deferred: &mut Vec<AnyAct>,
     ) -> Result<(), FederationError> {
-        match self.take_one(act.clone())? {
+        match self.take_act(act.clone())? {
             ActOutcome::New => new.push(act),
             ActOutcome::Deferred => deferred.push(act),
             ActOutcome::Known | ActOutcome::Obsolete => {}
@@ -422,12 +435,12 @@ impl Federation {
     pub fn take_kept(&mut self, acts: &[Vec<u8>]) {
         let federation = self.id;
         for act in acts.iter().filter_map(|bytes| AnyAct::decode(bytes, &federation).ok()) {
-            drop(self.take_one(act));
+            drop(self.take_act(act));
         }
         self.evaluate(Vec::new());
     }
 
-    fn take_one(&mut self, act: AnyAct) -> Result<ActOutcome, FederationError> {
+    fn take_act(&mut self, act: AnyAct) -> Result<ActOutcome, FederationError> {
         if self.is_open {
             return Err(FederationError::Open);
         }
@@ -436,7 +449,7 @@ impl Federation {
             AnyAct::ByRecoveredKey(act) => match self.take_plain(act) {
                 // The card that gives this key its seat may not have arrived yet.
                 Err(FederationError::NoSeat) => Ok(ActOutcome::Deferred),
-                taken => taken,
+                outcome => outcome,
             },
             AnyAct::Closing(closing) => Ok(self.take_closing(closing)),
             AnyAct::RecoveredSeat(card) => Ok(self.take_recovered_seat(card)),
@@ -444,24 +457,24 @@ impl Federation {
     }
 
     fn take_plain(&mut self, act: Act) -> Result<ActOutcome, FederationError> {
-        let (taken, bears_on_charters) = match act {
+        let (outcome, bears_on_charters) = match act {
             Act::Charter(charter) => (self.take_charter(charter)?, true),
             Act::Motion(motion) => {
-                let amends = proposed(&motion).is_some();
-                (self.take_motion(motion)?, amends)
+                let is_amendment = proposed_charter(&motion).is_some();
+                (self.take_motion(motion)?, is_amendment)
             }
             Act::Vote(vote) => {
                 let motion_id = vote.motion();
-                let taken = self.take_vote(vote)?;
+                let outcome = self.take_vote(vote)?;
                 // A vote without a motion may be on the first charter.
                 let motion = self.motions.get(&motion_id);
-                (taken, motion.is_none_or(|motion| proposed(motion).is_some()))
+                (outcome, motion.is_none_or(|motion| proposed_charter(motion).is_some()))
             }
         };
-        if taken == ActOutcome::New && bears_on_charters {
+        if outcome == ActOutcome::New && bears_on_charters {
             self.follow_charters();
         }
-        Ok(taken)
+        Ok(outcome)
     }
 
     fn take_charter(&mut self, charter: Charter) -> Result<ActOutcome, FederationError> {
@@ -480,30 +493,19 @@ impl Federation {
             return Ok(ActOutcome::Known);
         }
 
-        let statement = motion.statement();
-        let mut charters = self.chain.iter().enumerate();
-        let Some((index, council)) =
-            charters.find(|(_, charter)| charter.id() == statement.charter)
-        else {
-            return Ok(ActOutcome::Deferred);
-        };
+        let Some(council) = self.council_of(&motion) else { return Ok(ActOutcome::Deferred) };
         if self.seat_of(council, motion.mover()).is_none() && !self.has(Flaw::CountAnyone) {
             return Err(FederationError::NoSeat);
         }
 
-        // Unless the next charter is under the lasting rules, a replaced council's motion is
-        // obsolete if that charter does not carry it over.
-        let successor = self.chain.get(index + 1).filter(|next| !self.has_lasting_rules(next));
-        if let Some(charter) = proposed(&motion) {
-            let now = council.statement();
+        if let Some(charter) = proposed_charter(&motion) {
             let next = charter.statement();
-            let follows = next.previous == Some(council.id()) && now.number + 1 == next.number;
-            if !follows {
+            let follows_council = next.previous == Some(council.id())
+                && council.statement().number + 1 == next.number;
+            if !follows_council {
                 return Err(FederationError::OutOfPlace);
             }
-        } else if successor.is_some_and(|next| !next.statement().carried.contains(&motion.id()))
-            && !self.has(Flaw::CarryAll)
-        {
+        } else if self.is_left_behind(&motion) && !self.has(Flaw::CarryAll) {
             return Ok(ActOutcome::Obsolete);
         }
 
@@ -511,18 +513,29 @@ impl Federation {
         Ok(ActOutcome::New)
     }
 
+    /// Returns whether a motion's council has been replaced by a charter from before the lasting rules,
+    /// which did not carry the motion over.
+    fn is_left_behind(&self, motion: &Motion) -> bool {
+        let mut from_council =
+            self.chain.iter().skip_while(|charter| charter.id() != motion.statement().charter);
+        let Some(successor) = from_council.nth(1) else { return false };
+        !self.has_lasting_rules(successor) && !successor.statement().carried.contains(&motion.id())
+    }
+
     fn take_vote(&mut self, vote: Vote) -> Result<ActOutcome, FederationError> {
-        let founding = self.first.as_ref().filter(|first| founding(first) == vote.motion());
-        let has_seat = match (founding, self.motions.get(&vote.motion())) {
+        // A vote is on the first charter, on a motion, or on its agency's own resignation.
+        let founded_charter =
+            self.first.as_ref().filter(|first| founding_subject(first) == vote.motion());
+        let has_seat = match (founded_charter, self.motions.get(&vote.motion())) {
             (Some(first), _) => first.seat(vote.voter()).is_some(),
             (None, Some(motion)) => {
                 // The seats of a proposed charter also vote on the amendment.
                 let sits_on = |council: &Charter| self.seat_of(council, vote.voter()).is_some();
                 let council = self.council_of(motion);
-                let next = proposed(motion);
+                let next = proposed_charter(motion);
                 council.is_some_and(sits_on) || next.is_some_and(sits_on)
             }
-            (None, None) if self.resigns(&vote) => true,
+            (None, None) if self.is_resignation(&vote) => true,
             (None, None) => return Ok(ActOutcome::Deferred),
         };
         if !has_seat && !self.has(Flaw::CountAnyone) {
@@ -541,17 +554,18 @@ impl Federation {
 
     /// Returns whether this vote is an agency's retraction of a card with which it was admitted.
     /// Any other vote is not an error, because the card may not be known here yet.
-    fn resigns(&self, vote: &Vote) -> bool {
-        let is_taken_back = |card: &Card| {
-            let is_own =
+    fn is_resignation(&self, vote: &Vote) -> bool {
+        let retracts = |card: &Card| {
+            let is_by_card_holder =
                 card.statement().council_key == *vote.voter() || self.has(Flaw::ResignAnyone);
-            is_own && card.resignation() == vote.motion()
+            is_by_card_holder && card.resignation() == vote.motion()
         };
-        let admits = |motion: &Motion| {
-            motion.admitted().is_some_and(is_taken_back) && self.is_in_force(motion)
-        };
-        vote.is_for()
-            && (self.founders().iter().any(is_taken_back) || self.motions.values().any(admits))
+        let admits_retracted_card =
+            |motion: &Motion| motion.admitted().is_some_and(retracts) && self.is_in_force(motion);
+        if !vote.is_for() {
+            return false;
+        }
+        self.founders().iter().any(retracts) || self.motions.values().any(admits_retracted_card)
     }
 
     /// Returns the time that an agency states for retracting its card, or `None` if it has not. The
@@ -562,11 +576,11 @@ impl Federation {
     }
 
     /// Recounts all votes, and returns the new acts that are kept.
-    fn evaluate(&mut self, mut new: Vec<AnyAct>) -> Vec<AnyAct> {
+    fn evaluate(&mut self, mut new_acts: Vec<AnyAct>) -> Vec<AnyAct> {
         // Drop lapsed motions first, so that they do not count against the limit on pending ones.
         self.drop_lapsed_motions();
         self.outcomes = self.compute_outcomes();
-        self.drop_surplus(&new);
+        self.drop_surplus_motions(&new_acts);
         self.rivals = self.find_rivals();
         self.members = self.compute_members();
         self.update_digests();
@@ -577,11 +591,11 @@ impl Federation {
             Act::Motion(motion) => self.motions.contains_key(&motion.id()),
             Act::Vote(vote) => self.votes.contains_key(&vote.motion()),
         };
-        new.retain(|act| match act {
+        new_acts.retain(|act| match act {
             AnyAct::Plain(act) | AnyAct::ByRecoveredKey(act) => is_kept(act),
             AnyAct::Closing(_) | AnyAct::RecoveredSeat(_) => true,
         });
-        new
+        new_acts
     }
 
     /// Extends the chain of charters from the one in force. A charter that has taken effect is
@@ -599,19 +613,21 @@ impl Federation {
         {
             let passed =
                 self.motions.values().filter(|motion| self.is_approved_successor(motion, council));
-            let Some(chosen) = passed.max_by_key(|motion| motion.id()) else { break };
-            let Some(next) = proposed(chosen).cloned() else { break };
-            self.amendments.push(chosen.id());
+            // If rival amendments have passed, the greatest id wins on every node.
+            let Some(amendment) = passed.max_by_key(|motion| motion.id()) else { break };
+            let Some(next) = proposed_charter(amendment).cloned() else { break };
+            self.amendments.push(amendment.id());
             self.carried.extend(&next.statement().carried);
             self.chain.push(next);
         }
 
-        let adopting = self.chain.iter().find(|charter| charter.adopts_lasting_rules());
-        self.lasting_from = adopting.map(|charter| charter.statement().number);
+        let first_with_lasting_rules =
+            self.chain.iter().find(|charter| charter.adopts_lasting_rules());
+        self.lasting_from = first_with_lasting_rules.map(|charter| charter.statement().number);
     }
 
     fn is_founded(&self, first: &Charter) -> bool {
-        let votes = self.votes.get(&founding(first));
+        let votes = self.votes.get(&founding_subject(first));
         first.statement().seats.iter().all(|seat| {
             votes.is_some_and(|votes| votes.contains_key(&(*seat.key.as_bytes(), true)))
         })
@@ -620,14 +636,14 @@ impl Federation {
     /// Returns whether a motion proposes a successor to `council` that both councils have approved.
     fn is_approved_successor(&self, motion: &Motion, council: &Charter) -> bool {
         motion.statement().charter == council.id()
-            && proposed(motion).is_some_and(|next| {
+            && proposed_charter(motion).is_some_and(|next| {
                 self.is_approved_by(motion, council) && self.is_approved_by_next(motion, next)
             })
     }
 
     fn find_rivals(&self) -> BTreeSet<MotionId> {
         let mut passed: BTreeMap<CharterId, Vec<MotionId>> = BTreeMap::new();
-        let amendments = self.motions.values().filter(|motion| proposed(motion).is_some());
+        let amendments = self.motions.values().filter(|motion| proposed_charter(motion).is_some());
         for motion in amendments.filter(|motion| self.has_passed(motion)) {
             passed.entry(motion.statement().charter).or_default().push(motion.id());
         }
@@ -638,34 +654,38 @@ impl Federation {
     /// can give them any effect.
     fn drop_lapsed_motions(&mut self) {
         let Some(first) = &self.first else { return };
-
+        let mut kept = self.unlapsed_motions();
         // The founding votes arrive one by one, before anything else.
-        let mut kept: BTreeSet<MotionId> = BTreeSet::from([founding(first)]);
-
-        // For each charter, the motions that its successor carried over, or `None` if none lapse.
-        let mut successors: BTreeMap<CharterId, Option<BTreeSet<MotionId>>> = BTreeMap::new();
-        for (index, charter) in self.chain.iter().enumerate() {
-            let successor = self.chain.get(index + 1).filter(|next| !self.has_lasting_rules(next));
-            let carried = successor.map(|next| next.statement().carried.iter().copied().collect());
-            successors.insert(charter.id(), carried);
-        }
-
-        for motion in self.motions.values() {
-            let Some(carried) = successors.get(&motion.statement().charter) else { continue };
-            let id = motion.id();
-            let is_carried = carried.as_ref().is_none_or(|carried| carried.contains(&id));
-            if is_carried || proposed(motion).is_some() || self.has(Flaw::CarryAll) {
-                kept.insert(id);
-            }
-        }
+        kept.insert(founding_subject(first));
         self.motions.retain(|id, _| kept.contains(id));
 
         // Keep a resignation while its admission is in force. This must be the rule by which it was
         // accepted, or nodes would disagree for ever.
         let in_force = self.motions.values().filter(|motion| self.is_in_force(motion));
-        let admitted = in_force.filter_map(Motion::admitted);
-        kept.extend(self.founders().iter().chain(admitted).map(Card::resignation));
+        let admitted_cards = in_force.filter_map(Motion::admitted);
+        kept.extend(self.founders().iter().chain(admitted_cards).map(Card::resignation));
         self.votes.retain(|id, _| kept.contains(id));
+    }
+
+    /// Returns the amendments, and the other motions that no later charter has left behind.
+    fn unlapsed_motions(&self) -> BTreeSet<MotionId> {
+        // For each charter, the motions that its successor carried over, or `None` if none lapse.
+        let mut carried_from: BTreeMap<CharterId, Option<BTreeSet<MotionId>>> = BTreeMap::new();
+        for (index, charter) in self.chain.iter().enumerate() {
+            let successor = self.chain.get(index + 1).filter(|next| !self.has_lasting_rules(next));
+            let carried = successor.map(|next| next.statement().carried.iter().copied().collect());
+            carried_from.insert(charter.id(), carried);
+        }
+
+        let mut unlapsed = BTreeSet::new();
+        for motion in self.motions.values() {
+            let Some(carried) = carried_from.get(&motion.statement().charter) else { continue };
+            let is_carried = carried.as_ref().is_none_or(|carried| carried.contains(&motion.id()));
+            if is_carried || proposed_charter(motion).is_some() || self.has(Flaw::CarryAll) {
+                unlapsed.insert(motion.id());
+            }
+        }
+        unlapsed
     }
 
     /// Returns the founders' cards, or none until the federation is founded.
@@ -690,7 +710,7 @@ impl Federation {
 
     /// Returns whether a decision about a member is in force.
     fn is_in_force(&self, motion: &Motion) -> bool {
-        proposed(motion).is_none() && self.has_passed(motion)
+        proposed_charter(motion).is_none() && self.has_passed(motion)
     }
 
     /// Returns the decisions in force that the council of `charter` made, including superseded
@@ -721,12 +741,16 @@ impl Federation {
     }
 }
 
-fn founding(first: &Charter) -> MotionId {
+/// The side of a vote, as [`Vote::is_for`] returns it.
+const FOR: bool = true;
+const AGAINST: bool = false;
+
+fn founding_subject(first: &Charter) -> MotionId {
     MotionId::founding(&first.id())
 }
 
 /// Returns the charter that a motion proposes, if any.
-fn proposed(motion: &Motion) -> Option<&Charter> {
+fn proposed_charter(motion: &Motion) -> Option<&Charter> {
     let Decision::Amend(charter) = &motion.statement().decision else { return None };
     Some(charter)
 }

@@ -110,13 +110,15 @@ impl FileGrouping {
             .map(|(name, parts, patterns, renamed)| StatedTable { name, parts, patterns, renamed })
             .collect();
 
-        let mut names = BTreeSet::new();
-        let mut files = BTreeSet::new();
-        let parts = tables.iter().flat_map(|table| &table.parts);
-        let is_valid = tables.len() <= FILES_PER_DATASET_MAX
-            && tables.iter().all(|table| is_file_name(&table.name) && names.insert(&table.name))
-            && parts.chain(&separate).all(|file| files.insert(file));
-        if !is_valid {
+        let mut seen_names = BTreeSet::new();
+        let are_tables_valid = tables.len() <= FILES_PER_DATASET_MAX
+            && tables
+                .iter()
+                .all(|table| is_file_name(&table.name) && seen_names.insert(&table.name));
+
+        let mut seen_files = BTreeSet::new();
+        let mut files = tables.iter().flat_map(|table| &table.parts).chain(&separate);
+        if !are_tables_valid || !files.all(|file| seen_files.insert(file)) {
             return Err(CodecError::Invalid("an invalid or repeated table, or a repeated file"));
         }
         Ok(Self { dataset, tables, separate })

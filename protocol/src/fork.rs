@@ -25,15 +25,16 @@ impl Fork {
     /// Nor do heads in different epochs. A recovering agency continues from the head that it got
     /// back, which may not be its last.
     pub fn between(one: &Head, other: &Head) -> Option<Self> {
-        let a = one.commitment();
-        let b = other.commitment();
-        let same_place = a.position == b.position;
-        let same_previous = a.previous == b.previous && a.previous != HeadId::NONE;
-        let contradicts = one.agency() == other.agency()
-            && one.id() != other.id()
-            && one.key_index() == other.key_index()
-            && a.position.epoch == b.position.epoch
-            && (same_place || same_previous);
+        let is_same_signer = one.agency() == other.agency() && one.key_index() == other.key_index();
+        let is_same_epoch = one.position().epoch == other.position().epoch;
+        if !is_same_signer || !is_same_epoch || one.id() == other.id() {
+            return None;
+        }
+
+        let previous = one.commitment().previous;
+        let has_same_predecessor =
+            previous != HeadId::NONE && previous == other.commitment().previous;
+        let contradicts = one.position() == other.position() || has_same_predecessor;
         if !contradicts {
             return None;
         }

@@ -169,8 +169,8 @@ pub fn specification(data: &[u8]) {
         let kind = SpecificationBody::KIND;
         let body = data.to_vec();
         let statement = Statement { iri: signed_as.to_owned(), kind, body };
-        let at = Position::START.next();
-        let record = Record::sign(&FIXTURE.signer, &FIXTURE.federation, at, &statement, NOW);
+        let position = Position::START.next();
+        let record = Record::sign(&FIXTURE.signer, &FIXTURE.federation, position, &statement, NOW);
         assert_eq!(record.verify(&FIXTURE.agency, &FIXTURE.federation), Ok(()));
         let expected = iri.clone().filter(|iri| iri == signed_as);
         assert_eq!(record.iri(), Ok(expected), "only a body about its own entity counts");
@@ -189,7 +189,7 @@ pub fn later_bodies(data: &[u8]) {
         codec::decode(data, RECORD_BYTES_MAX)
     {
         let body = CampaignBody { specification, title, description, deadline, is_municipal };
-        if let Some(read) = read_signed(data, body.statement(), CampaignBody::of) {
+        if let Some(read) = sign_and_read(data, body.statement(), CampaignBody::of) {
             assert_eq!(read, body);
             assert_eq!(read.deadline.len(), "2027-03-31".len(), "the deadline is not a day");
         }
@@ -197,58 +197,62 @@ pub fn later_bodies(data: &[u8]) {
 
     if let Ok((day, title, text)) = codec::decode(data, RECORD_BYTES_MAX) {
         let body = NoticeBody { day, title, text };
-        if let Some(read) = read_signed(data, body.statement(), NoticeBody::of) {
+        if let Some(read) = sign_and_read(data, body.statement(), NoticeBody::of) {
             assert_eq!(read, body);
         }
     }
 
     if let Ok((month, figures, specifications)) = codec::decode(data, RECORD_BYTES_MAX) {
         let body = MonthlySummary { month, figures, specifications };
-        let read = read_signed(data, body.statement(), MonthlySummary::of);
+        let read = sign_and_read(data, body.statement(), MonthlySummary::of);
         assert!(read.is_none_or(|read| read == body && read.month.len() == "2026-12".len()));
     }
 
     if let Ok((iri, other, copy, accepts)) = codec::decode(data, RECORD_BYTES_MAX) {
         let body = Handover { iri, other, copy, accepts };
         let signer = FIXTURE.agency.id();
-        let read = read_signed(data, body.statement(&signer), Handover::of);
+        let read = sign_and_read(data, body.statement(&signer), Handover::of);
         assert_eq!(read, (other != signer).then_some(body));
     }
 
     if let Ok(body) = FileGrouping::decode(data) {
-        assert_eq!(read_signed(data, body.statement(), FileGrouping::of), Some(body));
+        assert_eq!(sign_and_read(data, body.statement(), FileGrouping::of), Some(body));
     }
     if let Ok(body) = TableDetails::decode(data) {
-        assert_eq!(read_signed(data, body.statement(), TableDetails::of), Some(body));
+        assert_eq!(sign_and_read(data, body.statement(), TableDetails::of), Some(body));
     }
 
-    listing_body::<MarkBatch>(data);
-    listing_body::<OrganisationDecisions>(data);
-    listing_body::<Attachment>(data);
-    listing_body::<MonthlyOrganisations>(data);
+    check_listing_body::<MarkBatch>(data);
+    check_listing_body::<OrganisationDecisions>(data);
+    check_listing_body::<Attachment>(data);
+    check_listing_body::<MonthlyOrganisations>(data);
 }
 
-fn listing_body<T: ListingBody + PartialEq + core::fmt::Debug>(data: &[u8]) {
+fn check_listing_body<T: ListingBody + PartialEq + core::fmt::Debug>(data: &[u8]) {
     if let Some(body) = T::decode(data) {
-        assert_eq!(read_signed(data, body.statement(), T::of), Some(body));
+        assert_eq!(sign_and_read(data, body.statement(), T::of), Some(body));
     }
 }
 
 /// Signs a statement and reads its body again. Checks that the body has one encoding and counts
 /// only for its own entity, and that the record is valid even if the body is not.
-fn read_signed<T>(data: &[u8], own: Statement, read: fn(&Record) -> Option<T>) -> Option<T> {
-    assert_canonical(data, &own.body, RECORD_BYTES_MAX);
-    let misplaced = Statement { iri: IRI.to_owned(), ..own.clone() };
-    let [own, misplaced] = [own, misplaced].map(|statement| {
-        let at = Position::START.next();
-        let record = Record::sign(&FIXTURE.signer, &FIXTURE.federation, at, &statement, NOW);
+fn sign_and_read<T>(
+    data: &[u8],
+    statement: Statement,
+    read: fn(&Record) -> Option<T>,
+) -> Option<T> {
+    assert_canonical(data, &statement.body, RECORD_BYTES_MAX);
+    let misplaced = Statement { iri: IRI.to_owned(), ..statement.clone() };
+    let [statement, misplaced] = [statement, misplaced].map(|candidate| {
+        let position = Position::START.next();
+        let record = Record::sign(&FIXTURE.signer, &FIXTURE.federation, position, &candidate, NOW);
         assert_eq!(record.verify(&FIXTURE.agency, &FIXTURE.federation), Ok(()));
         let body = read(&record);
-        assert_eq!(record.iri(), Ok(body.is_some().then_some(statement.iri)));
+        assert_eq!(record.iri(), Ok(body.is_some().then_some(candidate.iri)));
         body
     });
     assert!(misplaced.is_none(), "a body counts for another entity");
-    own
+    statement
 }
 
 /// Checks that counts have one encoding.
@@ -311,14 +315,14 @@ pub fn presence(data: &[u8]) {
 /// Checks that a request has one encoding, and that its lists are within their limits.
 pub fn request(data: &[u8]) {
     let Ok(request) = Request::decode(data) else { return };
-    let own = request.encode();
-    assert_eq!(own, data, "another form of the same request");
+    let encoded = request.encode();
+    assert_eq!(encoded, data, "another form of the same request");
     if let Request::Membership(_) = request {
         return; // Its fields follow two bytes for the kind.
     }
 
     // The byte for the kind is not counted.
-    assert_canonical(data, &own, MESSAGE_BYTES_MAX + 1);
+    assert_canonical(data, &encoded, MESSAGE_BYTES_MAX + 1);
     let (count, count_max) = match &request {
         Request::Summaries { buckets } => (buckets.len(), BUCKETS),
         Request::Heads { agencies } => (agencies.len(), AGENCIES_PER_MESSAGE_MAX),
@@ -334,12 +338,12 @@ pub fn request(data: &[u8]) {
 /// Checks that a response has one encoding, and that its lists are within their limits.
 pub fn response(data: &[u8]) {
     let Ok(response) = Response::decode(data) else { return };
-    let own = response.encode();
-    assert_eq!(own, data, "another form of the same response");
+    let encoded = response.encode();
+    assert_eq!(encoded, data, "another form of the same response");
     if let Response::Membership(_) = response {
         return; // Its fields follow two bytes for the kind.
     }
-    assert_canonical(data, &own, MESSAGE_BYTES_MAX + 1);
+    assert_canonical(data, &encoded, MESSAGE_BYTES_MAX + 1);
     if let Response::Heads(heads) = &response {
         assert!(heads.len() <= HEADS_PER_MESSAGE_MAX);
     }
@@ -363,20 +367,20 @@ pub fn announcement(data: &[u8]) {
 
 /// Checks the input as a whole record, as a record's payload, and as its body.
 pub fn record(data: &[u8]) {
-    record_as_sent(data);
-    if record_as_sent(&envelope(data, &[0; 64])) {
-        signed_by_one_key(Domain::Record, data, |bytes| {
+    check_record_bytes(data);
+    if check_record_bytes(&envelope(data, &[0; 64])) {
+        check_only_true_signature_holds(Domain::Record, data, |bytes| {
             let record = Record::decode(bytes).expect("the signature does not affect decoding");
             record.verify(&FIXTURE.agency, &FIXTURE.federation).is_ok()
         });
     }
     if data.len() <= DESCRIPTION_BYTES_MAX {
-        record_with_body(data);
+        check_record_body(data);
     }
 }
 
 /// Checks the bytes as a record, and returns whether they decode.
-fn record_as_sent(bytes: &[u8]) -> bool {
+fn check_record_bytes(bytes: &[u8]) -> bool {
     let Ok(record) = Record::decode(bytes.to_vec()) else { return false };
     assert_canonical(bytes, record.bytes(), RECORD_BYTES_MAX);
     assert_eq!(record.id(), RecordId::of(bytes));
@@ -395,7 +399,7 @@ fn record_as_sent(bytes: &[u8]) -> bool {
 
 /// Checks that a record of each kind is valid exactly if the body has that kind's format and
 /// describes the record's entity.
-fn record_with_body(body: &[u8]) {
+fn check_record_body(body: &[u8]) {
     let description = Description::decode(body);
     let withdrawal = Withdrawal::decode(body);
     // Signing takes a hundred times as long as rejecting a malformed body.
@@ -403,57 +407,61 @@ fn record_with_body(body: &[u8]) {
         return;
     }
 
-    let described = description.is_ok_and(|found| found.iri() == IRI);
-    let withdrawn = withdrawal.is_ok_and(|found| found.iri == IRI);
+    let is_own_description = description.is_ok_and(|decoded| decoded.iri() == IRI);
+    let is_own_withdrawal = withdrawal.is_ok_and(|decoded| decoded.iri == IRI);
     let kinds = [
-        (RecordKind::Dataset, described),
-        (RecordKind::Withdrawal, withdrawn),
+        (RecordKind::Dataset, is_own_description),
+        (RecordKind::Withdrawal, is_own_withdrawal),
         (RecordKind::Later(200), true),
     ];
-    for (kind, holds) in kinds {
+    for (kind, is_valid) in kinds {
         let statement = Statement { iri: IRI.to_owned(), kind, body: body.to_vec() };
         let position = Position::START.next();
         let record = Record::sign(&FIXTURE.signer, &FIXTURE.federation, position, &statement, NOW);
         let verified = record.verify(&FIXTURE.agency, &FIXTURE.federation);
-        assert_eq!(verified.is_ok(), holds, "{kind:?}: {verified:?}");
+        assert_eq!(verified.is_ok(), is_valid, "{kind:?}: {verified:?}");
         assert_eq!(record.body(), body);
     }
 }
 
 /// Checks that a payload can be valid only if it is signed with our key, for our federation and as
 /// this type.
-fn signed_by_one_key(domain: Domain, payload: &[u8], holds: impl Fn(Vec<u8>) -> bool) {
-    let other = if domain == Domain::Head { Domain::Record } else { Domain::Head };
+fn check_only_true_signature_holds(
+    domain: Domain,
+    payload: &[u8],
+    is_accepted: impl Fn(Vec<u8>) -> bool,
+) {
+    let other_domain = if domain == Domain::Head { Domain::Record } else { Domain::Head };
     let Fixture { federation, elsewhere, key, foreign_key, .. } = &*FIXTURE;
-    let sign = |key, domain, place| cose::sign(key, domain, place, payload);
+    let sign = |key, domain, scope| cose::sign(key, domain, scope, payload);
 
     let honest = sign(key, domain, federation);
-    let held = holds(honest.clone());
+    let is_honest_accepted = is_accepted(honest.clone());
     for forged in [
         sign(foreign_key, domain, federation),
-        sign(key, other, federation),
+        sign(key, other_domain, federation),
         sign(key, domain, elsewhere),
         envelope(payload, &[0; 64]),
     ] {
-        assert!(!holds(forged), "a signature that is not the agency's was accepted");
+        assert!(!is_accepted(forged), "a signature that is not the agency's was accepted");
     }
-    if held && let Some((last, rest)) = honest.split_last() {
-        assert!(!holds([rest, &[last ^ 1]].concat()), "a damaged signature was accepted");
+    if is_honest_accepted && let Some((last, rest)) = honest.split_last() {
+        assert!(!is_accepted([rest, &[last ^ 1]].concat()), "a damaged signature was accepted");
     }
 }
 
 /// Checks the input as a whole head, and as a head's payload.
 pub fn head(data: &[u8]) {
-    head_as_sent(data);
-    if head_as_sent(&envelope(data, &[0; 64])) {
-        signed_by_one_key(Domain::Head, data, |bytes| {
+    check_head_bytes(data);
+    if check_head_bytes(&envelope(data, &[0; 64])) {
+        check_only_true_signature_holds(Domain::Head, data, |bytes| {
             let head = Head::decode(bytes).expect("the signature does not affect decoding");
             head.verify(&FIXTURE.agency, &FIXTURE.federation).is_ok()
         });
     }
 }
 
-fn head_as_sent(bytes: &[u8]) -> bool {
+fn check_head_bytes(bytes: &[u8]) -> bool {
     let Ok(head) = Head::decode(bytes.to_vec()) else { return false };
     assert_canonical(bytes, head.bytes(), HEAD_BYTES_MAX);
     assert_eq!((head.rank().position, head.rank().id), (head.position(), HeadId::of(bytes)));
@@ -467,33 +475,37 @@ fn head_as_sent(bytes: &[u8]) -> bool {
 /// Checks the input as one key statement, as a statement's payload, and as several statements with
 /// two-byte length prefixes.
 pub fn agency(data: &[u8]) {
-    agency_as_sent(vec![data.to_vec()]);
+    check_statements(vec![data.to_vec()]);
     let anywhere = &FederationId::ANY;
     let signed = cose::sign(&FIXTURE.key, Domain::Inception, anywhere, data);
-    if agency_as_sent(vec![signed]) {
+    if check_statements(vec![signed]) {
         let Fixture { federation, key, foreign_key, .. } = &*FIXTURE;
         for forged in [
             cose::sign(foreign_key, Domain::Inception, anywhere, data),
             cose::sign(key, Domain::Inception, federation, data),
             cose::sign(key, Domain::Head, anywhere, data),
         ] {
-            assert!(!agency_as_sent(vec![forged]), "a forged inception was accepted");
+            assert!(!check_statements(vec![forged]), "a forged inception was accepted");
         }
     }
 
-    let mut rest = data;
-    let mut statements = Vec::new();
-    while let Some((&[high, low], after)) = rest.split_first_chunk() {
-        let length = usize::from(u16::from_be_bytes([high, low])).min(after.len());
-        let (statement, after) = after.split_at(length);
-        statements.push(statement.to_vec());
-        rest = after;
+    check_statements(split_length_prefixed(data));
+}
+
+/// Splits bytes into parts that each follow a two-byte length. The last part may be cut short.
+fn split_length_prefixed(mut bytes: &[u8]) -> Vec<Vec<u8>> {
+    let mut parts = Vec::new();
+    while let Some((prefix, rest)) = bytes.split_first_chunk() {
+        let length = usize::from(u16::from_be_bytes(*prefix)).min(rest.len());
+        let (part, rest) = rest.split_at(length);
+        parts.push(part.to_vec());
+        bytes = rest;
     }
-    agency_as_sent(statements);
+    parts
 }
 
 /// Returns whether the statements are accepted, and checks the agency's invariants if they are.
-fn agency_as_sent(statements: Vec<Vec<u8>>) -> bool {
+fn check_statements(statements: Vec<Vec<u8>>) -> bool {
     let sent = statements.clone();
     let Ok(agency) = Agency::open(statements) else { return false };
     assert_eq!(agency.statements(), sent);
@@ -514,14 +526,14 @@ pub fn description(data: &[u8]) {
     assert_canonical(data, &description.encode(), DESCRIPTION_BYTES_MAX);
     assert!(description.triples().count() <= TRIPLES_MAX);
     for (subject, predicate, object) in description.triples() {
-        let found = description.objects(subject, predicate);
-        assert!(found.binary_search(object).is_ok(), "a value that cannot be found again");
+        let objects = description.objects(subject, predicate);
+        assert!(objects.binary_search(object).is_ok(), "a value that cannot be found again");
     }
     let triples = description.triples().map(|(subject, predicate, object)| {
         (subject.clone(), predicate.to_owned(), object.clone())
     });
-    let again = Description::new(description.iri(), triples);
-    assert_eq!(again.as_ref(), Ok(&description), "the same triples make another description");
+    let rebuilt = Description::new(description.iri(), triples);
+    assert_eq!(rebuilt.as_ref(), Ok(&description), "the same triples make another description");
     let resource = Resource::of(&description);
     assert_eq!(resource.iri, description.iri());
     drop((resource.title_in(&["sv", "en"]).map(str::to_owned), Agent::of(&description)));
@@ -574,7 +586,7 @@ pub fn catalogue(data: &[u8]) {
         assert_eq!(Catalogue::decode(&saved, &FIXTURE.federation).as_ref(), Ok(&catalogue));
         let has_head = catalogue.head.is_some() || catalogue.claimed.is_some();
         let elsewhere = Catalogue::decode(data, &FIXTURE.elsewhere);
-        assert!(!has_head || elsewhere.is_ok_and(|held| held.head.is_none()));
+        assert!(!has_head || elsewhere.is_ok_and(|decoded| decoded.head.is_none()));
         assert_eq!(
             catalogue.is_complete(),
             (catalogue.head.is_some() && catalogue.claimed.is_none())
@@ -633,7 +645,9 @@ mod tests {
     #[test]
     fn the_check_for_signatures_catches_a_verifier_that_accepts_anything() {
         let accept_anything = |_| true;
-        std::panic::catch_unwind(|| signed_by_one_key(Domain::Record, b"", accept_anything))
-            .unwrap_err();
+        std::panic::catch_unwind(|| {
+            check_only_true_signature_holds(Domain::Record, b"", accept_anything);
+        })
+        .unwrap_err();
     }
 }

@@ -134,10 +134,21 @@ impl Head {
     fn read(bytes: Vec<u8>) -> Result<Self, HeadError> {
         let opened = cose::open(&bytes, HEAD_BYTES_MAX)?;
         let payload: Payload = codec::decode(&opened.payload, HEAD_BYTES_MAX)?;
-        if payload.0 != VERSION {
+        let Payload(
+            version,
+            _agency,
+            _key_index,
+            _epoch,
+            _seq,
+            _floor,
+            live_count,
+            withdrawal_count,
+            ..,
+        ) = payload;
+        if version != VERSION {
             return Err(CodecError::Invalid("a head of another version").into());
         }
-        if payload.6.saturating_add(payload.7) > RECORDS_PER_AGENCY_MAX {
+        if live_count.saturating_add(withdrawal_count) > RECORDS_PER_AGENCY_MAX {
             return Err(CodecError::Invalid("more records than an agency may have").into());
         }
         let id = HeadId::of(&bytes);
@@ -188,17 +199,27 @@ impl Head {
 
     /// Returns its content.
     pub fn commitment(&self) -> Commitment {
-        let payload = &self.payload;
+        let Payload(
+            ..,
+            floor,
+            live_count,
+            withdrawal_count,
+            bytes,
+            digest,
+            previous,
+            issued_at,
+            heartbeat_by,
+        ) = self.payload;
         Commitment {
             position: self.position(),
-            floor: payload.5,
-            live_count: payload.6,
-            withdrawal_count: payload.7,
-            bytes: payload.8,
-            digest: payload.9,
-            previous: payload.10,
-            issued_at: payload.11,
-            heartbeat_by: payload.12,
+            floor,
+            live_count,
+            withdrawal_count,
+            bytes,
+            digest,
+            previous,
+            issued_at,
+            heartbeat_by,
         }
     }
 }

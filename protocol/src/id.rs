@@ -205,12 +205,13 @@ identifier!(
 pub(crate) fn hash(context: &'static str, parts: &[&[u8]]) -> [u8; 32] {
     // Concatenate first, because BLAKE3 only hashes the first chunks in parallel if it gets them in
     // one call.
-    let mut all = Vec::with_capacity(parts.iter().map(|part| size_of::<u64>() + part.len()).sum());
+    let mut input =
+        Vec::with_capacity(parts.iter().map(|part| size_of::<u64>() + part.len()).sum());
     for part in parts {
-        all.extend(u64::try_from(part.len()).unwrap_or(u64::MAX).to_be_bytes());
-        all.extend_from_slice(part);
+        input.extend(u64::try_from(part.len()).unwrap_or(u64::MAX).to_be_bytes());
+        input.extend_from_slice(part);
     }
-    blake3::derive_key(context, &all)
+    blake3::derive_key(context, &input)
 }
 
 /// Returns the first eight bytes of an id or hash, as summaries and bucket digests carry them.

@@ -64,6 +64,26 @@ struct Payload(u8, NodeId, Option<AgencyId>, Vec<String>, Timestamp, Timestamp);
 
 const VERSION: u8 = 1;
 
+impl Payload {
+    /// Returns the reason why a record with this content is invalid, if there is one.
+    fn check(&self) -> Result<(), &'static str> {
+        let Self(version, _node, _agency, addresses, issued_at, expires_at) = self;
+        if *version != VERSION {
+            return Err("unsupported node record version");
+        }
+        if addresses.len() > NODE_ADDRESSES_MAX {
+            return Err("too many addresses");
+        }
+        if addresses.iter().any(|address| address.len() > NODE_ADDRESS_BYTES_MAX) {
+            return Err("an address is too long");
+        }
+        if expires_at <= issued_at || expires_at.since(*issued_at) > NODE_RECORD_LIFETIME_MAX {
+            return Err("the expiry time is before the issue time or too far after it");
+        }
+        Ok(())
+    }
+}
+
 impl NodeRecord {
     /// Signs a record for the node that has this key.
     ///
@@ -91,23 +111,7 @@ impl NodeRecord {
     pub fn decode(bytes: Vec<u8>) -> Result<Self, NodeRecordError> {
         let opened = cose::open(&bytes, NODE_RECORD_BYTES_MAX)?;
         let payload: Payload = codec::decode(&opened.payload, NODE_RECORD_BYTES_MAX)?;
-        let Payload(version, _, _, addresses, issued_at, expires_at) = &payload;
-
-        let refused = if *version != VERSION {
-            Some("unsupported node record version")
-        } else if addresses.len() > NODE_ADDRESSES_MAX {
-            Some("too many addresses")
-        } else if addresses.iter().any(|address| address.len() > NODE_ADDRESS_BYTES_MAX) {
-            Some("an address is too long")
-        } else if expires_at <= issued_at || expires_at.since(*issued_at) > NODE_RECORD_LIFETIME_MAX
-        {
-            Some("the expiry time is before the issue time or too far after it")
-        } else {
-            None
-        };
-        if let Some(reason) = refused {
-            return Err(CodecError::Invalid(reason).into());
-        }
+        payload.check().map_err(CodecError::Invalid)?;
 
         let id = NodeRecordId::of(&bytes);
         Ok(Self { bytes, id, signature: opened.signature, payload })

@@ -21,6 +21,19 @@ use crate::node_record::NodeRecord;
 use crate::time::Timestamp;
 use crate::wire::{message, split};
 
+/// The first byte of a request.
+mod request_kind {
+    pub(super) const COMPARE: u8 = 1;
+    pub(super) const NEWER: u8 = 2;
+}
+
+/// The first byte of a response.
+mod response_kind {
+    pub(super) const SAME: u8 = 1;
+    pub(super) const BUCKETS: u8 = 2;
+    pub(super) const RECORDS: u8 = 3;
+}
+
 /// The name and version of the protocol, followed on the network by the
 /// federation id.
 pub const PROTOCOL: &str = "/dela/peers/2";
@@ -96,19 +109,19 @@ pub fn bucket(node: &NodeId) -> u8 {
 pub fn bucket_digests<'a>(
     records: impl Iterator<Item = (&'a NodeId, &'a NodeRecordId)>,
 ) -> Vec<[u8; 8]> {
-    let mut parts: Vec<Vec<&[u8]>> = vec![Vec::new(); BUCKETS];
+    let mut hash_inputs: Vec<Vec<&[u8]>> = vec![Vec::new(); BUCKETS];
     for (node, id) in records {
-        if let Some(parts) = parts.get_mut(usize::from(bucket(node))) {
-            parts.extend([node.as_bytes().as_slice(), id.as_bytes()]);
+        if let Some(hash_inputs) = hash_inputs.get_mut(usize::from(bucket(node))) {
+            hash_inputs.extend([node.as_bytes().as_slice(), id.as_bytes()]);
         }
     }
-    let digest = |parts: Vec<&[u8]>| {
-        if parts.is_empty() {
+    let bucket_digest = |hash_inputs: Vec<&[u8]>| {
+        if hash_inputs.is_empty() {
             return [0; 8];
         }
-        first_eight(&hash("dela 1 node bucket", &parts))
+        first_eight(&hash("dela 1 node bucket", &hash_inputs))
     };
-    parts.into_iter().map(digest).collect()
+    hash_inputs.into_iter().map(bucket_digest).collect()
 }
 
 /// Returns the digest of all node records, from the digests of their buckets.
@@ -120,8 +133,10 @@ impl NodesRequest {
     /// Returns the bytes to send.
     pub fn encode(&self) -> Vec<u8> {
         match self {
-            Self::Compare { root } => message(1, &(root,)),
-            Self::Newer { buckets, known } => message(2, &(ByteBuf::from(&**buckets), known)),
+            Self::Compare { root } => message(request_kind::COMPARE, &(root,)),
+            Self::Newer { buckets, known } => {
+                message(request_kind::NEWER, &(ByteBuf::from(&**buckets), known))
+            }
         }
     }
 
@@ -129,14 +144,14 @@ impl NodesRequest {
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let (kind, fields) = split(bytes)?;
         match kind {
-            1 => {
+            request_kind::COMPARE => {
                 codec::decode(fields, NODES_REQUEST_BYTES_MAX).map(|(root,)| Self::Compare { root })
             }
-            2 => {
+            request_kind::NEWER => {
                 let (buckets, known): (ByteBuf, Vec<Known>) =
                     codec::decode(fields, NODES_REQUEST_BYTES_MAX)?;
-                at_most(buckets.len(), BUCKETS)?;
-                at_most(known.len(), NODES_MAX)?;
+                check_count(buckets.len(), BUCKETS)?;
+                check_count(known.len(), NODES_MAX)?;
                 Ok(Self::Newer { buckets: buckets.into_vec(), known })
             }
             _ => Err(CodecError::Invalid("unknown request type")),
@@ -148,11 +163,13 @@ impl NodesResponse {
     /// Returns the bytes to send.
     pub fn encode(&self) -> Vec<u8> {
         match self {
-            Self::Same => message(1, &()),
-            Self::Buckets(buckets) => message(2, &(ByteBuf::from(buckets.as_flattened()),)),
+            Self::Same => message(response_kind::SAME, &()),
+            Self::Buckets(buckets) => {
+                message(response_kind::BUCKETS, &(ByteBuf::from(buckets.as_flattened()),))
+            }
             Self::Records { records, more } => {
                 let records: Vec<_> = records.iter().cloned().map(ByteBuf::from).collect();
-                message(3, &(records, more))
+                message(response_kind::RECORDS, &(records, more))
             }
         }
     }
@@ -161,18 +178,20 @@ impl NodesResponse {
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let (kind, fields) = split(bytes)?;
         match kind {
-            1 => codec::decode(fields, NODE_MESSAGE_BYTES_MAX).map(|()| Self::Same),
-            2 => {
+            response_kind::SAME => {
+                codec::decode(fields, NODE_MESSAGE_BYTES_MAX).map(|()| Self::Same)
+            }
+            response_kind::BUCKETS => {
                 let (buckets,): (ByteBuf,) = codec::decode(fields, NODE_MESSAGE_BYTES_MAX)?;
                 match buckets.as_chunks::<8>() {
                     (chunks, []) if chunks.len() == BUCKETS => Ok(Self::Buckets(chunks.to_vec())),
                     _ => Err(CodecError::Invalid("wrong number of buckets")),
                 }
             }
-            3 => {
+            response_kind::RECORDS => {
                 let (records, more): (Vec<ByteBuf>, bool) =
                     codec::decode(fields, NODE_MESSAGE_BYTES_MAX)?;
-                at_most(records.len(), NODE_RECORDS_PER_MESSAGE_MAX)?;
+                check_count(records.len(), NODE_RECORDS_PER_MESSAGE_MAX)?;
                 let records = records.into_iter().map(ByteBuf::into_vec).collect();
                 Ok(Self::Records { records, more })
             }
@@ -181,7 +200,7 @@ impl NodesResponse {
     }
 }
 
-fn at_most(count: usize, count_max: usize) -> Result<(), CodecError> {
+fn check_count(count: usize, count_max: usize) -> Result<(), CodecError> {
     if count > count_max {
         return Err(CodecError::Invalid("a list exceeds its length limit"));
     }

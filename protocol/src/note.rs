@@ -174,6 +174,47 @@ impl RequestState {
     }
 }
 
+/// The triples about one subject, while a description is built.
+struct Properties {
+    subject: Node,
+    triples: Vec<Triple>,
+}
+
+impl Properties {
+    fn of(subject: Node) -> Self {
+        Self { subject, triples: Vec::new() }
+    }
+
+    fn add(&mut self, predicate: &str, objects: impl IntoIterator<Item = Object>) {
+        for object in objects {
+            self.triples.push((self.subject.clone(), predicate.to_owned(), object));
+        }
+    }
+
+    fn add_iris(&mut self, predicate: &str, iris: impl IntoIterator<Item: AsRef<str>>) {
+        self.add(predicate, iris.into_iter().map(|iri| Object::Iri(iri.as_ref().to_owned())));
+    }
+
+    fn add_plain<'a>(&mut self, predicate: &str, texts: impl IntoIterator<Item = &'a String>) {
+        self.add(predicate, texts.into_iter().map(Object::plain));
+    }
+}
+
+fn values_of(description: &Description, subject: &Node, predicate: &str) -> Vec<String> {
+    let objects = description.objects(subject, predicate).iter();
+    objects.filter_map(Object::text).map(str::to_owned).collect()
+}
+
+fn read_benefit(description: &Description, node: &Node) -> Benefit {
+    let first = |predicate| values_of(description, node, predicate).into_iter().next();
+    Benefit {
+        value: first(term::SCHEMA_VALUE).unwrap_or_default(),
+        unit: first(term::SCHEMA_UNIT_TEXT).unwrap_or_default(),
+        period: first(term::SCHEMA_TEMPORAL_COVERAGE),
+        measured: first(term::SCHEMA_MEASUREMENT_TECHNIQUE),
+    }
+}
+
 impl Note {
     /// Creates an empty note.
     pub fn new(iri: impl Into<String>, kind: NoteKind) -> Self {
@@ -199,34 +240,25 @@ impl Note {
     /// later version.
     pub fn of(description: &Description) -> Option<Self> {
         let entity = Node::Iri(description.iri().to_owned());
-        let values_of = |node: &Node, predicate| -> Vec<String> {
-            let objects = description.objects(node, predicate).iter();
-            objects.filter_map(Object::text).map(str::to_owned).collect()
-        };
-        let values = |predicate| values_of(&entity, predicate);
+        let values = |predicate| values_of(description, &entity, predicate);
         let first = |predicate| values(predicate).into_iter().next();
         let texts = |predicate| {
             description.objects(&entity, predicate).iter().filter_map(Text::of).collect()
         };
 
         let motivations = values(term::OA_MOTIVATED_BY);
-        let has_motivation =
-            |kind: &NoteKind| motivations.iter().any(|iri| iri == kind.motivation());
-        let states = values(term::ADMS_STATUS);
-
+        let kind = NoteKind::ALL
+            .into_iter()
+            .find(|kind| motivations.iter().any(|iri| iri == kind.motivation()))?;
+        let statuses = values(term::ADMS_STATUS);
+        let state = RequestState::ALL
+            .into_iter()
+            .find(|state| statuses.iter().any(|iri| iri == state.iri()));
         let result = description.objects(&entity, term::SCHEMA_RESULT).first();
-        let benefit = result.and_then(Object::as_node).map(|node| {
-            let first_value = |predicate| values_of(&node, predicate).into_iter().next();
-            Benefit {
-                value: first_value(term::SCHEMA_VALUE).unwrap_or_default(),
-                unit: first_value(term::SCHEMA_UNIT_TEXT).unwrap_or_default(),
-                period: first_value(term::SCHEMA_TEMPORAL_COVERAGE),
-                measured: first_value(term::SCHEMA_MEASUREMENT_TECHNIQUE),
-            }
-        });
+        let benefit = result.and_then(Object::as_node).map(|node| read_benefit(description, &node));
 
         Some(Self {
-            kind: NoteKind::ALL.into_iter().find(has_motivation)?,
+            kind,
             about: values(term::OA_HAS_TARGET),
             title: texts(term::DCTERMS_TITLE),
             text: texts(term::DCTERMS_DESCRIPTION),
@@ -235,9 +267,7 @@ impl Note {
             page: values(term::FOAF_PAGE),
             benefit,
             cost: first(term::SCHEMA_ESTIMATED_COST),
-            state: RequestState::ALL
-                .into_iter()
-                .find(|state| states.iter().any(|iri| iri == state.iri())),
+            state,
             dataset: values(term::OA_HAS_BODY),
             code_repository: first(term::SCHEMA_CODE_REPOSITORY),
             license: first(term::DCTERMS_LICENSE),
@@ -251,79 +281,35 @@ impl Note {
     ///
     /// Fails if the note does not fit in a record.
     pub fn describe(&self) -> Result<Description, DescriptionError> {
-        let entity = Node::Iri(self.iri.clone());
-        let mut triples: Vec<Triple> = Vec::new();
-        let mut add = |node: &Node, predicate: &str, object: Object| {
-            triples.push((node.clone(), predicate.to_owned(), object));
-        };
-        let iri = |iri: &str| Object::Iri(iri.to_owned());
+        let mut entity = Properties::of(Node::Iri(self.iri.clone()));
+        entity.add_iris(term::RDF_TYPE, [term::OA_ANNOTATION]);
+        entity.add_iris(term::RDF_TYPE, self.kind.class());
+        entity.add_iris(term::OA_MOTIVATED_BY, [self.kind.motivation()]);
+        entity.add_iris(term::ADMS_STATUS, self.state.map(RequestState::iri));
+        entity.add_iris(term::OA_HAS_TARGET, &self.about);
+        entity.add_iris(term::FOAF_PAGE, &self.page);
+        entity.add_iris(term::OA_HAS_BODY, &self.dataset);
+        entity.add_iris(term::SCHEMA_CODE_REPOSITORY, &self.code_repository);
+        entity.add_iris(term::DCTERMS_LICENSE, &self.license);
 
-        add(&entity, term::RDF_TYPE, iri(term::OA_ANNOTATION));
-        if let Some(class) = self.kind.class() {
-            add(&entity, term::RDF_TYPE, iri(class));
-        }
-        add(&entity, term::OA_MOTIVATED_BY, iri(self.kind.motivation()));
-        if let Some(state) = self.state {
-            add(&entity, term::ADMS_STATUS, iri(state.iri()));
-        }
+        entity.add(term::DCTERMS_TITLE, self.title.iter().map(Text::to_object));
+        entity.add(term::DCTERMS_DESCRIPTION, self.text.iter().map(Text::to_object));
+        entity.add_plain(term::DC_CREATOR, &self.creator);
+        entity.add_plain(term::SCHEMA_ESTIMATED_COST, &self.cost);
+        let as_date = |day: &String| Object::typed(day, [term::XSD, "date"].concat());
+        entity.add(term::DCTERMS_CREATED, self.created.as_ref().map(as_date));
 
-        let iris = [
-            (term::OA_HAS_TARGET, &self.about),
-            (term::FOAF_PAGE, &self.page),
-            (term::OA_HAS_BODY, &self.dataset),
-        ];
-        for (predicate, values) in iris {
-            for value in values {
-                add(&entity, predicate, iri(value));
-            }
-        }
-
-        let linked = [
-            (term::SCHEMA_CODE_REPOSITORY, &self.code_repository),
-            (term::DCTERMS_LICENSE, &self.license),
-        ];
-        for (predicate, value) in linked {
-            if let Some(value) = value {
-                add(&entity, predicate, iri(value));
-            }
-        }
-
-        for (predicate, texts) in
-            [(term::DCTERMS_TITLE, &self.title), (term::DCTERMS_DESCRIPTION, &self.text)]
-        {
-            for text in texts {
-                add(&entity, predicate, text.to_object());
-            }
-        }
-
-        let literals =
-            [(term::DC_CREATOR, &self.creator), (term::SCHEMA_ESTIMATED_COST, &self.cost)];
-        for (predicate, value) in literals {
-            if let Some(value) = value {
-                add(&entity, predicate, Object::plain(value));
-            }
-        }
-        if let Some(day) = &self.created {
-            add(&entity, term::DCTERMS_CREATED, Object::typed(day, [term::XSD, "date"].concat()));
-        }
-
+        // The benefit is the only blank node, so its number is the canonical one.
+        let mut result = Properties::of(Node::Blank(0));
         if let Some(benefit) = &self.benefit {
-            // The only blank node, so its number is the canonical one.
-            let node = Node::Blank(0);
-            add(&entity, term::SCHEMA_RESULT, Object::Blank(0));
-            add(&node, term::SCHEMA_VALUE, Object::plain(&benefit.value));
-            add(&node, term::SCHEMA_UNIT_TEXT, Object::plain(&benefit.unit));
-            let more = [
-                (term::SCHEMA_TEMPORAL_COVERAGE, &benefit.period),
-                (term::SCHEMA_MEASUREMENT_TECHNIQUE, &benefit.measured),
-            ];
-            for (predicate, value) in more {
-                if let Some(value) = value {
-                    add(&node, predicate, Object::plain(value));
-                }
-            }
+            entity.add(term::SCHEMA_RESULT, [Object::Blank(0)]);
+            result.add_plain(term::SCHEMA_VALUE, [&benefit.value]);
+            result.add_plain(term::SCHEMA_UNIT_TEXT, [&benefit.unit]);
+            result.add_plain(term::SCHEMA_TEMPORAL_COVERAGE, &benefit.period);
+            result.add_plain(term::SCHEMA_MEASUREMENT_TECHNIQUE, &benefit.measured);
         }
-        Description::new(&self.iri, triples)
+
+        Description::new(&self.iri, entity.triples.into_iter().chain(result.triples))
     }
 
     /// Returns the statement that publishes the note.

@@ -72,14 +72,17 @@ impl Leaves {
 
     /// Decodes leaves from an untrusted peer, and verifies them against the file's id and length.
     pub fn read(bytes: &[u8], file: &FileId, length: u64) -> Option<Self> {
-        let (leaves, rest) = bytes.as_chunks::<32>();
-        let leaves = Self(leaves.to_vec());
-        let is_whole = rest.is_empty();
-        let count = u64::try_from(leaves.0.len()).ok()?;
-        let fits = is_whole && count == self::count(length) && count <= PIECES_MAX;
+        let (hashes, leftover) = bytes.as_chunks::<32>();
+        let piece_count = u64::try_from(hashes.len()).ok()?;
+        let has_one_leaf_per_piece = leftover.is_empty() && piece_count == count(length);
+        if !has_one_leaf_per_piece || piece_count > PIECES_MAX {
+            return None;
+        }
+
+        let leaves = Self(hashes.to_vec());
         // A single piece is verified against the file's id directly, so its leaf is unused.
-        let matches_file = count == 1 || leaves.root().is_some_and(|root| root == *file);
-        (fits && matches_file).then_some(leaves)
+        let matches_file = piece_count == 1 || leaves.root() == Some(*file);
+        matches_file.then_some(leaves)
     }
 
     /// Returns the bytes that [`Leaves::read`] reads.

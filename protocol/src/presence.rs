@@ -66,20 +66,21 @@ impl Lives {
             }
         }
 
-        let seen = self.0.entry(node).or_insert(Life {
+        let history = self.0.entry(node).or_insert(Life {
             current: life,
             former: None,
             seen_at: now,
             double_until: Timestamp::default(),
         });
-        seen.seen_at = now;
-        if seen.former == Some(life) {
-            seen.double_until = now.after(DOUBLE_REMEMBERED);
+        history.seen_at = now;
+        // A restarted node never returns to its former life, so two must be running.
+        if history.former == Some(life) {
+            history.double_until = now.after(DOUBLE_REMEMBERED);
         }
-        if seen.current != life {
-            seen.former = Some(core::mem::replace(&mut seen.current, life));
+        if history.current != life {
+            history.former = Some(core::mem::replace(&mut history.current, life));
         }
-        now < seen.double_until
+        now < history.double_until
     }
 
     /// Returns whether two nodes with this identity were seen recently.
@@ -120,12 +121,13 @@ impl Clock {
     /// two peers cannot decide the result.
     pub fn median(compared: impl IntoIterator<Item = Self>) -> Option<Self> {
         let signed_millis = |clock: Self| match clock {
-            Self::Behind(off) => -i128::try_from(off.as_millis()).unwrap_or(i128::MAX),
-            Self::Ahead(off) => i128::try_from(off.as_millis()).unwrap_or(i128::MAX),
+            Self::Behind(offset) => -i128::try_from(offset.as_millis()).unwrap_or(i128::MAX),
+            Self::Ahead(offset) => i128::try_from(offset.as_millis()).unwrap_or(i128::MAX),
         };
         let mut compared: Vec<Self> = compared.into_iter().collect();
         compared.sort_by_key(|clock| signed_millis(*clock));
 
+        // Of two middle values the smaller offset wins, so that one of two peers cannot decide.
         let middle_indices = [compared.len().saturating_sub(1) / 2, compared.len() / 2];
         let middle = middle_indices.into_iter().filter_map(|index| compared.get(index));
         middle.min_by_key(|clock| clock.off()).copied()

@@ -129,17 +129,28 @@ impl Removal {
     /// Decodes a removal that names the newest key of `agency`, without checking its signature.
     fn decode(signed: &[u8], agency: &Agency) -> Result<Self, RemovalError> {
         let (payload, _) = cose::open_in_place(signed, REMOVAL_BYTES_MAX)?;
-        let Payload(version, id, key_index, dataset, name, file, through, removed_at, a, b) =
-            codec::decode(payload, REMOVAL_BYTES_MAX)?;
-        if version != VERSION || a.max(b) > 1 {
+        let Payload(
+            version,
+            id,
+            key_index,
+            dataset,
+            name,
+            file,
+            through,
+            removed_at,
+            personal_data_flag,
+            linked_flag,
+        ) = codec::decode(payload, REMOVAL_BYTES_MAX)?;
+        if version != VERSION || personal_data_flag > 1 || linked_flag > 1 {
             return Err(CodecError::Invalid("a removal of an unknown version").into());
         } else if id != agency.id() {
             return Err(RemovalError::OtherAgency);
         } else if key_index != agency.key_index() {
             return Err(RemovalError::ReplacedKey);
         }
-        let is_personal_data = a == 1;
-        let is_linked = b == 1;
+
+        let is_personal_data = personal_data_flag == 1;
+        let is_linked = linked_flag == 1;
         Ok(Self { dataset, name, file, through, is_personal_data, removed_at, is_linked })
     }
 }
@@ -170,6 +181,15 @@ pub struct RemovalSet {
     retractions: BTreeMap<retraction::Key, SignedRetraction>,
     /// The newest retraction that each former federation has accepted. This is local to a node.
     deliveries: BTreeMap<FederationId, Timestamp>,
+}
+
+/// Returns the statements to evict, from two lists that are newest first. The `lasting` ones go last,
+/// but always leave some room for the `ordinary` ones.
+fn beyond_limit<'a, T>(lasting: &'a [T], ordinary: &'a [T]) -> impl Iterator<Item = &'a T> {
+    let room_for_ordinary = REMOVALS_PER_AGENCY_MAX.saturating_sub(lasting.len()).max(ORDINARY_MIN);
+    let ordinary_kept = ordinary.len().min(room_for_ordinary);
+    let lasting_kept = REMOVALS_PER_AGENCY_MAX - ordinary_kept;
+    lasting.iter().skip(lasting_kept).chain(ordinary.iter().skip(ordinary_kept))
 }
 
 impl RemovalSet {
@@ -210,17 +230,17 @@ impl RemovalSet {
     /// Returns whether a record may have cells of a removed edition.
     pub fn concerns(&self, record: &Record) -> bool {
         if record.kind() == RecordKind::Editions {
-            return Editions::decode(record.body())
-                .is_ok_and(|mut editions| !self.strip(&mut editions).is_empty());
+            let Ok(mut editions) = Editions::decode(record.body()) else { return false };
+            let removed = self.strip(&mut editions);
+            return !removed.is_empty();
         }
-        record.file_schemas().is_some_and(|schemas| {
-            let dataset = schemas.dataset;
-            let name = name_hash(&schemas.name);
-            schemas
-                .editions
-                .iter()
-                .any(|(file, ..)| self.entries.contains_key(&(dataset, name, *file)))
-        })
+
+        let Some(schemas) = record.file_schemas() else { return false };
+        let name = name_hash(&schemas.name);
+        schemas
+            .editions
+            .iter()
+            .any(|(file, _)| self.entries.contains_key(&(schemas.dataset, name, *file)))
     }
 
     /// Returns whether the link that delivers the file `name` is paused until a person resumes it.
@@ -272,7 +292,8 @@ impl RemovalSet {
     /// of `agency`.
     pub(crate) fn sign(&mut self, agency: &Agency, signer: &Signer) {
         if self.needs_signing(agency) {
-            self.rekey(agency, true);
+            let is_own = true;
+            self.rekey(agency, is_own);
             for entry in self.entries.values_mut().filter(|entry| entry.signed.is_empty()) {
                 entry.signed = entry.removal.sign(signer);
             }
@@ -285,16 +306,21 @@ impl RemovalSet {
     /// Adopts newer key statements, which invalidate the existing signatures. A node keeps its own
     /// agency's removals to sign them again, and drops those of others.
     pub fn rekey(&mut self, agency: &Agency, is_own: bool) {
-        if agency.preferred(&self.agency).is_gt() {
-            self.agency = agency.clone();
-            self.entries.retain(|_, entry| {
-                entry.signed.clear();
-                is_own
-            });
-            self.retractions.retain(|_, entry| {
-                entry.signed.clear();
-                is_own
-            });
+        if agency.preferred(&self.agency).is_le() {
+            return;
+        }
+        self.agency = agency.clone();
+
+        // The signatures are void now. Only our own agency's statements can be signed again.
+        if !is_own {
+            self.entries.clear();
+            self.retractions.clear();
+        }
+        for entry in self.entries.values_mut() {
+            entry.signed.clear();
+        }
+        for entry in self.retractions.values_mut() {
+            entry.signed.clear();
         }
     }
 
@@ -308,9 +334,10 @@ impl RemovalSet {
         let mut verified = Vec::new();
         for signed in &bundle.removals {
             let removal = Removal::decode(signed, &agency)?;
-            let held = self.entries.get(&removal.key());
-            // A signature that is already held under the same keys has been verified before.
-            if agency != self.agency || held.is_none_or(|held| held.signed != *signed) {
+            let stored = self.entries.get(&removal.key());
+            let was_verified_before =
+                agency == self.agency && stored.is_some_and(|stored| stored.signed == *signed);
+            if !was_verified_before {
                 verify(signed, Domain::Removal, &agency)?;
                 verified.push(SignedRemoval { removal, signed: signed.clone(), is_resumed: false });
             }
@@ -318,11 +345,11 @@ impl RemovalSet {
 
         self.rekey(&agency, is_own);
         for entry in verified {
-            let held = self.entries.entry(entry.removal.key()).or_insert_with(|| entry.clone());
-            match entry.removal.cmp(&held.removal) {
-                Ordering::Greater => *held = entry,
+            let stored = self.entries.entry(entry.removal.key()).or_insert_with(|| entry.clone());
+            match entry.removal.cmp(&stored.removal) {
+                Ordering::Greater => *stored = entry,
                 // The signed bytes break a tie, so that all nodes keep the same signature.
-                Ordering::Equal if entry.signed > held.signed => held.signed = entry.signed,
+                Ordering::Equal if entry.signed > stored.signed => stored.signed = entry.signed,
                 Ordering::Equal | Ordering::Less => {}
             }
         }
@@ -373,10 +400,7 @@ impl RemovalSet {
             .into_iter()
             .partition(|removal| removal.is_personal_data || removal.is_linked);
 
-        let room = REMOVALS_PER_AGENCY_MAX.saturating_sub(lasting.len()).max(ORDINARY_MIN);
-        let ordinary_kept = ordinary.len().min(room);
-        let evicted = lasting.iter().skip(REMOVALS_PER_AGENCY_MAX - ordinary_kept);
-        for removal in evicted.chain(ordinary.iter().skip(ordinary_kept)) {
+        for removal in beyond_limit(&lasting, &ordinary) {
             self.entries.remove(&removal.key());
         }
     }

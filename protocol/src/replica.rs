@@ -93,7 +93,9 @@ use crate::catalogue::Catalogue;
 use crate::federation::Federation;
 use crate::head::Head;
 use crate::id::{AgencyId, Digest, FederationId, HeadId, NodeId, hash};
-use crate::limits::{CLOCK_SET_BACK, HEARTBEAT_INTERVAL, RECONCILE_INTERVAL};
+use crate::limits::{
+    CLOCK_SET_BACK, HEARTBEAT_INTERVAL, RECONCILE_INTERVAL, REQUESTS_PER_PEER_MAX,
+};
 use crate::record::Position;
 use crate::store::{Batch, HighWater, Store};
 use crate::time::Timestamp;
@@ -341,7 +343,7 @@ pub struct Replica<S> {
     own: Option<Own>,
     catalogues: Catalogues,
     /// Superseded heads, newest last. A head that contradicts one of them also proves a fork.
-    former: BTreeMap<AgencyId, VecDeque<Head>>,
+    former_heads: BTreeMap<AgencyId, VecDeque<Head>>,
     peers: BTreeMap<NodeId, Peer>,
     accounts: PeerBudgets,
     quotas: Quotas,
@@ -352,8 +354,8 @@ pub struct Replica<S> {
     /// Whether other agencies' data is refused because disk space is low.
     is_short_of_room: bool,
     /// Agencies that have records with unverified signatures.
-    to_check: BTreeSet<AgencyId>,
-    checking: BTreeMap<u64, PendingChecks>,
+    unverified_agencies: BTreeSet<AgencyId>,
+    pending_checks: BTreeMap<u64, PendingChecks>,
     next_request: u64,
     next_round: Timestamp,
     chance: Chance,
@@ -383,11 +385,10 @@ struct Own {
 
 impl Own {
     fn new(signer: Signer, gate: Gate, catalogue: Option<&Catalogue>) -> Self {
-        let head = catalogue.and_then(|catalogue| catalogue.head.as_ref());
         Self {
             signer,
             gate,
-            rescue: Rescue::after(head.map_or(Position::START, Head::position)),
+            rescue: Rescue::after(catalogue.map_or(Position::START, Catalogue::held_position)),
             retired: BTreeMap::new(),
             stored_through: catalogue.map_or(Position::START, |catalogue| catalogue.cursor),
             has_doubtful_records: false,
@@ -435,6 +436,13 @@ struct Peer {
     rescued: ShownHead,
 }
 
+impl Peer {
+    /// Returns whether another request may be sent to the peer now.
+    fn has_request_slot(&self) -> bool {
+        self.in_flight < REQUESTS_PER_PEER_MAX
+    }
+}
+
 impl<S: Store> Replica<S> {
     /// Opens the replica in `store`.
     ///
@@ -455,17 +463,10 @@ impl<S: Store> Replica<S> {
             None => None,
             Some((agency, signer)) => {
                 let id = agency.id();
-                catalogues.begin(Catalogue::new(agency.clone()));
-                // The agency's key may have changed without the store being updated.
-                let known = catalogues.get(&id);
-                is_rekeyed = known.is_some_and(|held| agency.preferred(&held.agency).is_gt());
-                if is_rekeyed && let Some(catalogue) = catalogues.change(&id) {
-                    catalogue.rekey(agency, &federation.id());
-                }
-
-                let known = catalogues.get(&id);
-                let gate = Self::initial_gate(&mut store, known)?;
-                Some(Own::new(signer, gate, known))
+                is_rekeyed = catalogues.register_own(agency, &federation.id());
+                let catalogue = catalogues.get(&id);
+                let gate = Self::initial_gate(&mut store, catalogue)?;
+                Some(Own::new(signer, gate, catalogue))
             }
         };
 
@@ -476,7 +477,7 @@ impl<S: Store> Replica<S> {
             fetches.begin(catalogue.id());
         }
         let unchecked = catalogues.iter().filter(|catalogue| !catalogue.is_checked());
-        let to_check = unchecked.map(Catalogue::id).collect();
+        let unverified_agencies = unchecked.map(Catalogue::id).collect();
 
         let mut replica = Self {
             store,
@@ -488,7 +489,7 @@ impl<S: Store> Replica<S> {
             policy: Policy::default(),
             own,
             catalogues,
-            former: BTreeMap::new(),
+            former_heads: BTreeMap::new(),
             peers: BTreeMap::new(),
             accounts: PeerBudgets::default(),
             quotas: Quotas::default(),
@@ -496,8 +497,8 @@ impl<S: Store> Replica<S> {
             fetches,
             slots: AgencySlots::default(),
             is_short_of_room: false,
-            to_check,
-            checking: BTreeMap::new(),
+            unverified_agencies,
+            pending_checks: BTreeMap::new(),
             next_request: 0,
             next_round,
             chance,
@@ -507,8 +508,8 @@ impl<S: Store> Replica<S> {
             sabotage: None,
         };
 
-        replica.resume_own(is_rekeyed)?;
-        replica.enforce()?;
+        replica.resume_own_agency(is_rekeyed)?;
+        replica.enforce_decisions()?;
         replica.save()?;
         Ok(replica)
     }
@@ -516,26 +517,25 @@ impl<S: Store> Replica<S> {
     /// Returns the gate with which our own agency starts, and raises a high-water mark that is behind
     /// the held head.
     fn initial_gate(store: &mut S, catalogue: Option<&Catalogue>) -> Result<Gate, S::Error> {
-        let head = catalogue.and_then(|catalogue| catalogue.head.as_ref());
-        let held = head.map_or(Position::START, Head::position);
+        let held_position = catalogue.map_or(Position::START, Catalogue::held_position);
         let HighWater { reserved, published } = store.high_water()?;
 
-        if held > published {
+        if held_position > published {
             // The mark was lost, or a crash prevented its last update.
-            let cursor = catalogue.map_or(held, |catalogue| catalogue.cursor);
-            let reserved = reserved.max(held).max(cursor);
-            store.set_high_water(HighWater { reserved, published: held })?;
+            let cursor = catalogue.map_or(held_position, |catalogue| catalogue.cursor);
+            let reserved = reserved.max(held_position).max(cursor);
+            store.set_high_water(HighWater { reserved, published: held_position })?;
         }
 
         let is_claimed = catalogue.is_some_and(|catalogue| catalogue.claimed.is_some());
         // A recovery leaves the marks in this order until it ends. See `mark_recovered_head`.
         let is_recovery_unfinished = published > reserved;
-        let is_behind = held < published || is_claimed || is_recovery_unfinished;
+        let is_behind = held_position < published || is_claimed || is_recovery_unfinished;
         Ok(if is_behind { Gate::recovering() } else { Gate::open() })
     }
 
     /// Continues what the last run left unfinished: a change of our own key, or a fork.
-    fn resume_own(&mut self, is_rekeyed: bool) -> Result<(), S::Error> {
+    fn resume_own_agency(&mut self, is_rekeyed: bool) -> Result<(), S::Error> {
         if let Some(fork) = self.own_catalogue().and_then(Catalogue::open_fork).cloned() {
             self.rescue_fork(&fork);
         }
@@ -560,7 +560,7 @@ impl<S: Store> Replica<S> {
         }
 
         self.apply_pins()?;
-        self.cut_overrun()?;
+        self.remove_overrun_records()?;
         self.settle_cost(cost);
 
         // This comes first, because the gate may open once nothing is left to verify.
@@ -593,30 +593,27 @@ impl<S: Store> Replica<S> {
 
     /// Returns the time at which the driver must next send [`Input::Wake`].
     pub fn wake_at(&self) -> Timestamp {
-        let rounds = self.peers.values().filter_map(|peer| peer.round_at);
-        [Some(self.next_round), self.heartbeat_at(), self.gate_at()]
-            .into_iter()
-            .flatten()
-            .chain(self.fetches.next_after(self.now))
-            .chain(rounds)
-            .min()
-            .unwrap_or(self.next_round)
+        let deadlines = [
+            self.next_heartbeat_at(),
+            self.next_gate_check_at(),
+            self.fetches.next_after(self.now),
+        ];
+        let peer_rounds = self.peers.values().filter_map(|peer| peer.round_at);
+        deadlines.into_iter().flatten().chain(peer_rounds).fold(self.next_round, Timestamp::min)
     }
 
     /// Returns the digest of all held heads. Replicas with equal roots have equal indexes, except
     /// for the records of blocked agencies, for which the newest known head is used.
     pub fn root(&self) -> Digest {
         *self.catalogues.digests().held.get_or_init(|| {
-            let mut heads: Vec<u8> = Vec::new();
-            let compared =
-                self.catalogues.iter().filter(|catalogue| self.is_compared(&catalogue.id()));
-            for catalogue in compared {
-                if let (Some(head), _) = self.counted_heads(catalogue) {
-                    heads.extend_from_slice(catalogue.id().as_bytes());
-                    heads.extend_from_slice(head.id().as_bytes());
+            let mut hash_input: Vec<u8> = Vec::new();
+            for catalogue in self.compared_catalogues() {
+                if let Some(head) = self.advertised_heads(catalogue).held {
+                    hash_input.extend_from_slice(catalogue.id().as_bytes());
+                    hash_input.extend_from_slice(head.id().as_bytes());
                 }
             }
-            Digest::from_bytes(hash("dela 1 root", &[&heads]))
+            Digest::from_bytes(hash("dela 1 root", &[&hash_input]))
         })
     }
 
@@ -625,17 +622,23 @@ impl<S: Store> Replica<S> {
         self.catalogues.iter()
     }
 
+    /// Returns an agency's catalogue.
+    #[cfg(feature = "sim")]
+    pub(crate) fn catalogue(&self, agency: &AgencyId) -> Option<&Catalogue> {
+        self.catalogues.get(agency)
+    }
+
     /// Returns the number of agencies with a claimed head whose records may still arrive.
     /// Withholding, blocked and over-quota agencies are not counted.
     pub fn behind(&self) -> usize {
-        let wanted = self.catalogues.iter().filter(|catalogue| catalogue.claimed.is_some());
+        let incomplete = self.catalogues.iter().filter(|catalogue| catalogue.claimed.is_some());
         let may_arrive = |catalogue: &&Catalogue| {
             let agency = catalogue.id();
             !self.is_withheld(&agency)
                 && !self.is_blocked(&agency)
                 && !self.exceeds_size_quota(catalogue)
         };
-        wanted.filter(may_arrive).count()
+        incomplete.filter(may_arrive).count()
     }
 
     /// Returns the agencies with a claimed head whose records no peer has delivered for minutes.
@@ -690,21 +693,11 @@ impl<S: Store> Replica<S> {
 
         if self.next_round <= self.now {
             self.next_round = self.now.after(self.chance.jittered(RECONCILE_INTERVAL));
-            let mut peer = self.random_peer();
-            if self.peers.len() == crate::hubs::HUBS_PER_LEAF {
-                // A leaf alternates, because chance could pick a withholding hub many times.
-                let least_recent = self.peers.iter().min_by_key(|(_, state)| state.last_round);
-                peer = least_recent.map(|(id, _)| *id);
-            }
-            if let Some(peer) = peer {
+            if let Some(peer) = self.choose_round_partner() {
                 self.begin_round(peer);
             }
         }
-
-        let is_due = |peer: &Peer| peer.round_at.is_some_and(|at| at <= self.now);
-        let due: Vec<NodeId> =
-            self.peers.iter().filter(|(_, peer)| is_due(peer)).map(|(id, _)| *id).collect();
-        for peer in due {
+        for peer in self.peers_due_for_round() {
             self.begin_round(peer);
         }
 
@@ -712,15 +705,34 @@ impl<S: Store> Replica<S> {
         Ok(())
     }
 
+    /// Chooses the peer for the periodic round.
+    fn choose_round_partner(&mut self) -> Option<NodeId> {
+        let random_peer = self.random_peer();
+        let may_be_leaf = self.peers.len() == crate::hubs::HUBS_PER_LEAF;
+        if !may_be_leaf {
+            return random_peer;
+        }
+
+        // A leaf alternates, because chance could pick a withholding hub many times.
+        let least_recent = self.peers.iter().min_by_key(|(_, state)| state.last_round);
+        least_recent.map(|(id, _)| *id)
+    }
+
+    fn peers_due_for_round(&self) -> Vec<NodeId> {
+        let is_due = |peer: &Peer| peer.round_at.is_some_and(|round_at| round_at <= self.now);
+        self.peers.iter().filter(|(_, peer)| is_due(peer)).map(|(id, _)| *id).collect()
+    }
+
     /// Signs a heartbeat if one is due.
     fn heartbeat_if_due(&mut self) -> Result<(), S::Error> {
-        let is_due = self.heartbeat_at().is_some_and(|at| at <= self.now);
+        let is_due = self.next_heartbeat_at().is_some_and(|at| at <= self.now);
         if is_due { self.heartbeat() } else { Ok(()) }
     }
 
-    fn heartbeat_at(&self) -> Option<Timestamp> {
-        let own = self.own.as_ref().filter(|own| own.gate.is_open() && !own.is_key_used_up)?;
-        if self.is_superseded() {
+    fn next_heartbeat_at(&self) -> Option<Timestamp> {
+        let own = self.own.as_ref()?;
+        let may_sign = own.gate.is_open() && !own.is_key_used_up && !self.is_superseded();
+        if !may_sign {
             return None;
         }
 
@@ -746,31 +758,29 @@ impl<S: Store> Replica<S> {
         let catalogue = batch.catalogue.clone();
         let agency = catalogue.id();
         let records = batch.remove.len() + batch.put.len();
-        let previous_head = self.catalogues.get(&agency).and_then(|held| held.head.as_ref());
+        let previous_head = self.catalogues.held_head(&agency);
         let has_new_head = catalogue.head.as_ref().map(Head::rank) != previous_head.map(Head::rank);
-        let position = catalogue.head.as_ref().map_or(Position::START, Head::position);
+        let position = catalogue.held_position();
 
         self.accounts.note_received(from, batch.put.len());
         let replaced_records = batch.put.len().min(batch.remove.len());
-        self.note_commit(&catalogue, replaced_records, has_new_head);
+        self.charge_commit(&catalogue, replaced_records, has_new_head);
         self.salvage(&batch)?;
         self.store.commit(batch)?;
 
         if !catalogue.is_checked() {
-            self.to_check.insert(agency);
+            self.unverified_agencies.insert(agency);
         }
 
         if records > 0 {
             self.outputs.push(Output::Event(Event::Changed { agency, records, from }));
         }
         if has_new_head {
-            // The superseded head is kept, because a head that contradicts it proves a fork.
-            let held = self.catalogues.get(&agency).and_then(|held| held.head.clone());
-            self.former.entry(agency).or_default().extend(held);
-            self.trim_former_heads(agency);
+            let superseded = self.catalogues.held_head(&agency).cloned();
+            self.remember_former_head(agency, superseded);
             self.outputs.push(Output::Event(Event::Completed { agency, position }));
         }
-        self.catalogues.committed(catalogue);
+        self.catalogues.replace_with_committed(catalogue);
 
         Ok(())
     }

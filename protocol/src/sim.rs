@@ -39,6 +39,7 @@ use std::collections::BTreeMap;
 
 use charter::Chartered;
 use checks::Register;
+use disk::Disk;
 use driver::Serving;
 pub use faults::Faults;
 use liar::Liars;
@@ -51,7 +52,7 @@ pub use violation::{Failure, Violation};
 
 use crate::id::{Digest, FederationId, NodeId};
 use crate::limits::WITHDRAWAL_KEPT;
-use crate::replica::{Input, Sabotage};
+use crate::replica::{Input, Replica, Sabotage};
 use crate::time::Timestamp;
 
 /// The result of a run that violated no invariant.
@@ -234,10 +235,10 @@ impl Simulation {
         self.run_until(end, None)?;
 
         self.heal()?;
-        let healing = self.now;
-        let end = healing.after(self.faults.healing);
+        let healing_start = self.now;
+        let end = healing_start.after(self.faults.healing);
         self.run_until(end, Some(Agencies::Honest))?;
-        let healed_after = self.now.since(healing);
+        let healed_after = self.now.since(healing_start);
         self.check_agreement(Agencies::Honest)?;
         self.check_offers()?;
 
@@ -271,7 +272,7 @@ impl Simulation {
         self.agreed(scope).ok_or_else(|| {
             let what = format!("not the same after healing: {}", self.differences());
             let torn = scope == Agencies::All && self.common_root().is_some();
-            self.broken(if torn { Violation::Torn } else { Violation::Diverged }, &what)
+            self.failure(if torn { Violation::Torn } else { Violation::Diverged }, &what)
         })
     }
 
@@ -283,7 +284,7 @@ impl Simulation {
         is_agreed.then_some(root)
     }
 
-    fn broken(&self, violation: Violation, what: &str) -> Failure {
+    fn failure(&self, violation: Violation, what: &str) -> Failure {
         let is_chartered = self.charter.is_some();
         Failure { seed: self.seed, is_chartered, violation, what: what.to_owned() }
     }
@@ -291,6 +292,7 @@ impl Simulation {
     fn set_clocks(&mut self) {
         let range = millis(self.faults.skew_max);
         for index in 0..self.nodes.len() {
+            // Each clock is off by up to the range, in either direction.
             let skew = self.below(range.saturating_mul(2)).cast_signed() - range.cast_signed();
             if let Some(node) = self.nodes.get_mut(index) {
                 node.skew = skew;
@@ -323,11 +325,11 @@ impl Simulation {
             )
         });
 
-        self.happen(Happening::Join)?;
+        self.process(Happening::Join)?;
         for node in 0..self.nodes.len() {
-            self.happen(Happening::Hear { node })?;
-            self.happen(Happening::Freed { node })?;
-            self.happen(Happening::Restart { node })?;
+            self.process(Happening::Hear { node })?;
+            self.process(Happening::Freed { node })?;
+            self.process(Happening::Restart { node })?;
         }
         self.resubmit_acts()?;
         self.register.has_changed = true;
@@ -335,41 +337,46 @@ impl Simulation {
     }
 
     /// Runs until `end`, or until all honest replicas agree.
-    fn run_until(&mut self, end: Timestamp, common: Option<Agencies>) -> Run {
+    fn run_until(&mut self, end: Timestamp, agreement: Option<Agencies>) -> Run {
         let mut steps = 0_u64;
         self.register.has_changed = true;
         loop {
-            if let Some(scope) = common
-                && self.register.has_changed
-                && self.gates_are_open()
-                && core::mem::take(&mut self.register.has_changed)
-                && self.agreed(scope).is_some()
-            {
+            if agreement.is_some_and(|scope| self.has_newly_agreed(scope)) {
                 return Ok(());
             }
 
             let Some(next) = self.queue.first_entry() else { break };
-            let (at, _) = *next.key();
-            if at > end {
+            let (due_at, _) = *next.key();
+            if due_at > end {
                 break;
             }
             let happening = next.remove();
-            self.now = at;
-            self.happen(happening)?;
+            self.now = due_at;
+            self.process(happening)?;
             self.follow_recoveries();
             steps += 1;
             let steps_max = 5_000_000 * (1 + self.nodes.len() as u64 / 100);
             if steps > steps_max {
-                return Err(self.broken(Violation::Livelock, "too many steps"));
+                return Err(self.failure(Violation::Livelock, "too many steps"));
             }
         }
         self.now = end;
         Ok(())
     }
 
-    fn happen(&mut self, happening: Happening) -> Run {
-        self.trace_of(&happening);
-        let is_started =
+    /// Returns whether the replicas agree. That is costly to find out, so it is checked once per change.
+    fn has_newly_agreed(&mut self, scope: Agencies) -> bool {
+        if !self.register.has_changed || !self.gates_are_open() {
+            return false;
+        }
+        self.register.has_changed = false;
+        self.agreed(scope).is_some()
+    }
+
+    fn process(&mut self, happening: Happening) -> Run {
+        self.trace_happening(&happening);
+        // Events that were scheduled before a node's restart are dropped.
+        let is_same_run =
             |node: usize, start: u64| self.nodes.get(node).is_some_and(|node| node.starts == start);
 
         match happening {
@@ -379,16 +386,16 @@ impl Simulation {
                 }
                 self.deliver(from, to, message)
             }
-            Happening::Timeout { node, start, id } if is_started(node, start) => {
+            Happening::Timeout { node, start, id } if is_same_run(node, start) => {
                 self.handle_input(node, Input::Failed { id, malformed: false })
             }
-            Happening::Wake { node, start } if is_started(node, start) => {
+            Happening::Wake { node, start } if is_same_run(node, start) => {
                 self.accept_missing_answers(node);
                 self.handle_input(node, Input::Wake)?;
                 self.schedule_wake(node);
                 Ok(())
             }
-            Happening::Verified { node, start, id, holds } if is_started(node, start) => {
+            Happening::Verified { node, start, id, holds } if is_same_run(node, start) => {
                 self.handle_input(node, Input::Verified { id, holds })
             }
             Happening::Timeout { .. } | Happening::Wake { .. } | Happening::Verified { .. } => {
@@ -479,7 +486,7 @@ impl Simulation {
         clippy::wildcard_enum_match_arm,
         reason = "rare events, including future ones, are traced by their text"
     )]
-    fn trace_of(&mut self, happening: &Happening) {
+    fn trace_happening(&mut self, happening: &Happening) {
         let number = |index: usize| u64::try_from(index).unwrap_or(u64::MAX);
         let now = self.now;
         let (kind, numbers, bytes): (u8, [u64; 3], &[u8]) = match happening {
@@ -504,6 +511,15 @@ impl Simulation {
     fn schedule(&mut self, after: Duration, happening: Happening) {
         self.scheduled += 1;
         self.queue.insert((self.now.after(after), self.scheduled), happening);
+    }
+
+    fn schedule_in_millis(&mut self, millis: u64, happening: Happening) {
+        self.schedule(Duration::from_millis(millis), happening);
+    }
+
+    /// Returns a node's replica, if the node is up.
+    fn replica_at(&self, index: usize) -> Option<&Replica<Disk>> {
+        self.nodes.get(index)?.replica()
     }
 
     fn below(&mut self, bound: u64) -> u64 {

@@ -95,14 +95,10 @@ impl SpecificationBody {
     ///
     /// If the bytes are not the canonical encoding of a body, or a field is invalid.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
-        let (key, title, description, version, iris, definition): (
-            ByteArray<16>,
-            _,
-            _,
-            _,
-            _,
-            ByteBuf,
-        ) = codec::decode(bytes, RECORD_BYTES_MAX)?;
+        type Wire = (ByteArray<16>, String, String, String, Vec<String>, ByteBuf);
+
+        let (key, title, description, version, iris, definition): Wire =
+            codec::decode(bytes, RECORD_BYTES_MAX)?;
         let key = key.into_array();
         let definition = definition.into_vec();
         let body = Self { key, title, description, version, iris, definition };
@@ -121,20 +117,19 @@ impl SpecificationBody {
                 && !iri.contains(char::is_whitespace)
         };
         let has_title = !self.title.trim().is_empty();
-        let checks = [
-            (Field::Title, has_title && is_text(&self.title, SPECIFICATION_TITLE_CHARS_MAX, &[])),
-            (
-                Field::Description,
-                is_text(&self.description, SPECIFICATION_DESCRIPTION_CHARS_MAX, &['\n', '\t']),
-            ),
-            (Field::Version, is_text(&self.version, SPECIFICATION_VERSION_CHARS_MAX, &[])),
-            (
-                Field::Iris,
-                self.iris.len() <= SPECIFICATION_IRIS_MAX && self.iris.iter().all(is_iri),
-            ),
-            (Field::Definition, self.definition.len() <= SPECIFICATION_DEFINITION_BYTES_MAX),
-        ];
-        checks.into_iter().find(|(_, is_valid)| !is_valid).map(|(field, _)| field)
+        if !has_title || !is_text(&self.title, SPECIFICATION_TITLE_CHARS_MAX, &[]) {
+            Some(Field::Title)
+        } else if !is_text(&self.description, SPECIFICATION_DESCRIPTION_CHARS_MAX, &['\n', '\t']) {
+            Some(Field::Description)
+        } else if !is_text(&self.version, SPECIFICATION_VERSION_CHARS_MAX, &[]) {
+            Some(Field::Version)
+        } else if self.iris.len() > SPECIFICATION_IRIS_MAX || !self.iris.iter().all(is_iri) {
+            Some(Field::Iris)
+        } else if self.definition.len() > SPECIFICATION_DEFINITION_BYTES_MAX {
+            Some(Field::Definition)
+        } else {
+            None
+        }
     }
 
     /// Returns the statement with which `agency` publishes it.

@@ -42,7 +42,7 @@ impl MonthlySummary {
         let is_valid = is_month(&body.month)
             && (1..=SUMMARY_FIGURES_MAX).contains(&body.figures.len())
             && body.specifications.len() <= SUMMARY_SPECIFICATIONS_MAX
-            && body.specifications.is_sorted_by(|one, next| one.0 < next.0);
+            && body.specifications.is_sorted_by(|(id, ..), (next_id, ..)| id < next_id);
         (is_valid && record.states(&body.statement())).then_some(body)
     }
 

@@ -132,13 +132,10 @@ impl StatedPart {
         let is_within = |(first, last): Days, (earliest, latest): Days| {
             earliest <= first && first <= last && last <= latest
         };
-        match (self.period, self.covered) {
-            (None, covered) => covered.is_none(),
-            (Some(period), covered) => {
-                is_within(period, (*DAYS.start(), *DAYS.end()))
-                    && covered.is_none_or(|covered| is_within(covered, period))
-            }
-        }
+        let Some(period) = self.period else { return self.covered.is_none() };
+        let supported_days = (*DAYS.start(), *DAYS.end());
+        is_within(period, supported_days)
+            && self.covered.is_none_or(|covered| is_within(covered, period))
     }
 }
 
@@ -222,14 +219,14 @@ impl TableDetails {
             codec::decode(bytes, TABLE_DETAILS_BYTES_MAX)?;
         let tables: Vec<_> = tables.into_iter().map(DetailedTable::from_wire).collect();
 
-        let mut names = BTreeSet::new();
-        let mut files = BTreeSet::new();
+        let mut seen_names = BTreeSet::new();
+        let are_names_valid =
+            tables.iter().all(|table| is_file_name(&table.name) && seen_names.insert(&table.name));
+
+        let mut seen_files = BTreeSet::new();
         let calendars = tables.iter().filter_map(|table| table.calendar.as_ref());
         let mut parts = calendars.flat_map(|calendar| &calendar.parts);
-        let is_valid =
-            tables.iter().all(|table| is_file_name(&table.name) && names.insert(&table.name))
-                && parts.all(|part| part.is_valid() && files.insert(part.file));
-        if !is_valid {
+        if !are_names_valid || !parts.all(|part| part.is_valid() && seen_files.insert(part.file)) {
             return Err(CodecError::Invalid("an invalid or repeated table, file or period"));
         }
         Ok(Self { dataset, tables, moved })

@@ -23,6 +23,38 @@ use crate::limits::{
 };
 use crate::record::Position;
 
+/// The first byte of a gossip message.
+mod gossip_kind {
+    pub(super) const ANNOUNCEMENT: u8 = 1;
+    pub(super) const FORK: u8 = 2;
+    pub(super) const ACTS: u8 = 3;
+    pub(super) const APPLICATION: u8 = 4;
+}
+
+/// The first byte of a request.
+mod request_kind {
+    pub(super) const STATUS: u8 = 1;
+    pub(super) const SUMMARIES: u8 = 2;
+    pub(super) const HEADS: u8 = 3;
+    pub(super) const SINCE: u8 = 4;
+    pub(super) const MAP: u8 = 5;
+    pub(super) const RECORDS: u8 = 6;
+    pub(super) const MEMBERSHIP: u8 = 7;
+}
+
+/// The first byte of a response.
+mod response_kind {
+    pub(super) const SAME: u8 = 1;
+    pub(super) const BUCKETS: u8 = 2;
+    pub(super) const SUMMARIES: u8 = 3;
+    pub(super) const HEADS: u8 = 4;
+    pub(super) const PAGE: u8 = 5;
+    pub(super) const NOT_READY: u8 = 6;
+    pub(super) const MAP: u8 = 7;
+    pub(super) const RECORDS: u8 = 8;
+    pub(super) const MEMBERSHIP: u8 = 9;
+}
+
 pub mod membership;
 mod runs;
 
@@ -190,33 +222,38 @@ impl Gossip {
     /// Decodes a gossip message.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         if bytes.len() > ANNOUNCEMENT_BYTES_MAX {
-            let bytes = bytes.len();
-            let bytes_max = ANNOUNCEMENT_BYTES_MAX;
-            return Err(CodecError::TooLarge { bytes, bytes_max });
+            return Err(CodecError::TooLarge {
+                bytes: bytes.len(),
+                bytes_max: ANNOUNCEMENT_BYTES_MAX,
+            });
         }
 
         let (kind, fields) = split(bytes)?;
         match kind {
-            1 => {
-                let (statements, head, records): (Statements, ByteBuf, Records) = read(fields)?;
+            gossip_kind::ANNOUNCEMENT => {
+                let (statements, head, records): (Statements, ByteBuf, Records) =
+                    decode_fields(fields)?;
                 Ok(Self::Announcement(Announcement {
-                    statements: vectors(statements),
+                    statements: from_wire_list(statements),
                     head: head.into_vec(),
-                    records: vectors(records),
+                    records: from_wire_list(records),
                 }))
             }
-            2 => {
-                let (statements, one, other): (Statements, ByteBuf, ByteBuf) = read(fields)?;
+            gossip_kind::FORK => {
+                let (statements, one, other): (Statements, ByteBuf, ByteBuf) =
+                    decode_fields(fields)?;
                 Ok(Self::Fork(ForkProof {
-                    statements: vectors(statements),
+                    statements: from_wire_list(statements),
                     heads: [one.into_vec(), other.into_vec()],
                 }))
             }
-            3 => {
-                let (acts,): (List<ByteBuf, ACTS_PER_MESSAGE_MAX>,) = read(fields)?;
-                Ok(Self::Acts(vectors(acts)))
+            gossip_kind::ACTS => {
+                let (acts,): (List<ByteBuf, ACTS_PER_MESSAGE_MAX>,) = decode_fields(fields)?;
+                Ok(Self::Acts(from_wire_list(acts)))
             }
-            4 => read(fields).map(|(card,): (ByteBuf,)| Self::Application(card.into_vec())),
+            gossip_kind::APPLICATION => {
+                decode_fields(fields).map(|(card,): (ByteBuf,)| Self::Application(card.into_vec()))
+            }
             _ => Err(CodecError::Invalid("gossip of a kind this version does not know")),
         }
     }
@@ -224,29 +261,29 @@ impl Gossip {
 
 /// Encodes council acts as a gossip message.
 pub fn encode_acts(acts: &[Vec<u8>]) -> Vec<u8> {
-    message(3, &(buffers::<ACTS_PER_MESSAGE_MAX>(acts),))
+    message(gossip_kind::ACTS, &(to_wire_list::<ACTS_PER_MESSAGE_MAX>(acts),))
 }
 
 /// Encodes an application as a gossip message.
 pub fn encode_application(card: &[u8]) -> Vec<u8> {
-    message(4, &(ByteBuf::from(card),))
+    message(gossip_kind::APPLICATION, &(ByteBuf::from(card),))
 }
 
 impl ForkProof {
     /// Returns the bytes to send.
     pub fn encode(&self) -> Vec<u8> {
         let [one, other] = &self.heads;
-        let statements = buffers::<STATEMENTS_MAX>(&self.statements);
-        message(2, &(statements, ByteBuf::from(&**one), ByteBuf::from(&**other)))
+        let statements = to_wire_list::<STATEMENTS_MAX>(&self.statements);
+        message(gossip_kind::FORK, &(statements, ByteBuf::from(&**one), ByteBuf::from(&**other)))
     }
 }
 
 impl Announcement {
     /// Returns the bytes to send.
     pub fn encode(&self) -> Vec<u8> {
-        let statements = buffers::<STATEMENTS_MAX>(&self.statements);
-        let records = buffers::<RECORDS_PER_PAGE_MAX>(&self.records);
-        message(1, &(statements, ByteBuf::from(&*self.head), records))
+        let statements = to_wire_list::<STATEMENTS_MAX>(&self.statements);
+        let records = to_wire_list::<RECORDS_PER_PAGE_MAX>(&self.records);
+        message(gossip_kind::ANNOUNCEMENT, &(statements, ByteBuf::from(&*self.head), records))
     }
 
     /// Decodes an announcement.
@@ -264,15 +301,23 @@ impl Request {
     /// Returns the bytes to send.
     pub fn encode(&self) -> Vec<u8> {
         match self {
-            Self::Status { root } => message(1, &(root,)),
-            Self::Summaries { buckets } => message(2, &(ByteBuf::from(&**buckets),)),
-            Self::Heads { agencies } => message(3, &(agencies,)),
-            Self::Since { agency, after } => message(4, &(agency, after.epoch, after.seq)),
-            Self::Map { agency, after } => message(5, &(agency, after.epoch, after.seq)),
-            Self::Records { agency, positions } => {
-                message(6, &(agency, ByteBuf::from(runs::encode(positions))))
+            Self::Status { root } => message(request_kind::STATUS, &(root,)),
+            Self::Summaries { buckets } => {
+                message(request_kind::SUMMARIES, &(ByteBuf::from(&**buckets),))
             }
-            Self::Membership(question) => [vec![7], question.encode()].concat(),
+            Self::Heads { agencies } => message(request_kind::HEADS, &(agencies,)),
+            Self::Since { agency, after } => {
+                message(request_kind::SINCE, &(agency, after.epoch, after.seq))
+            }
+            Self::Map { agency, after } => {
+                message(request_kind::MAP, &(agency, after.epoch, after.seq))
+            }
+            Self::Records { agency, positions } => {
+                message(request_kind::RECORDS, &(agency, ByteBuf::from(runs::encode(positions))))
+            }
+            Self::Membership(question) => {
+                [vec![request_kind::MEMBERSHIP], question.encode()].concat()
+            }
         }
     }
 
@@ -280,27 +325,27 @@ impl Request {
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let (kind, fields) = split(bytes)?;
         match kind {
-            1 => read(fields).map(|(root,)| Self::Status { root }),
-            2 => {
-                let (buckets,): (ByteBuf,) = read(fields)?;
-                at_most(buckets.len(), BUCKETS)?;
+            request_kind::STATUS => decode_fields(fields).map(|(root,)| Self::Status { root }),
+            request_kind::SUMMARIES => {
+                let (buckets,): (ByteBuf,) = decode_fields(fields)?;
+                check_count(buckets.len(), BUCKETS)?;
                 Ok(Self::Summaries { buckets: buckets.into_vec() })
             }
-            3 => {
-                let (agencies,): (Vec<AgencyId>,) = read(fields)?;
-                at_most(agencies.len(), AGENCIES_PER_MESSAGE_MAX)?;
+            request_kind::HEADS => {
+                let (agencies,): (Vec<AgencyId>,) = decode_fields(fields)?;
+                check_count(agencies.len(), AGENCIES_PER_MESSAGE_MAX)?;
                 Ok(Self::Heads { agencies })
             }
-            4 => read(fields)
+            request_kind::SINCE => decode_fields(fields)
                 .map(|(agency, epoch, seq)| Self::Since { agency, after: Position { epoch, seq } }),
-            5 => read(fields)
+            request_kind::MAP => decode_fields(fields)
                 .map(|(agency, epoch, seq)| Self::Map { agency, after: Position { epoch, seq } }),
-            6 => {
-                let (agency, positions): (AgencyId, ByteBuf) = read(fields)?;
+            request_kind::RECORDS => {
+                let (agency, positions): (AgencyId, ByteBuf) = decode_fields(fields)?;
                 let positions = runs::decode(&positions, POSITIONS_PER_REQUEST_MAX)?;
                 Ok(Self::Records { agency, positions })
             }
-            7 => membership::Question::decode(fields).map(Self::Membership),
+            request_kind::MEMBERSHIP => membership::Question::decode(fields).map(Self::Membership),
             _ => Err(CodecError::Invalid("a request of a kind this version does not know")),
         }
     }
@@ -318,32 +363,37 @@ impl Response {
     /// Returns the bytes to send.
     pub fn encode(&self) -> Vec<u8> {
         match self {
-            Self::Same => message(1, &()),
-            Self::Buckets(buckets) => message(2, &(ByteBuf::from(buckets.as_flattened()),)),
-            Self::Summaries(summaries) => message(3, &(summaries,)),
+            Self::Same => message(response_kind::SAME, &()),
+            Self::Buckets(buckets) => {
+                message(response_kind::BUCKETS, &(ByteBuf::from(buckets.as_flattened()),))
+            }
+            Self::Summaries(summaries) => message(response_kind::SUMMARIES, &(summaries,)),
             Self::Heads(heads) => {
                 let heads: Vec<_> = heads
                     .iter()
                     .map(|entry| {
-                        (buffers::<STATEMENTS_MAX>(&entry.statements), ByteBuf::from(&*entry.head))
+                        (
+                            to_wire_list::<STATEMENTS_MAX>(&entry.statements),
+                            ByteBuf::from(&*entry.head),
+                        )
                     })
                     .collect();
-                message(4, &(heads,))
+                message(response_kind::HEADS, &(heads,))
             }
             Self::Page(page) => {
-                let records = buffers::<RECORDS_PER_PAGE_MAX>(&page.records);
-                message(5, &(ByteBuf::from(&*page.head), records, page.more))
+                let records = to_wire_list::<RECORDS_PER_PAGE_MAX>(&page.records);
+                message(response_kind::PAGE, &(ByteBuf::from(&*page.head), records, page.more))
             }
-            Self::NotReady => message(6, &()),
+            Self::NotReady => message(response_kind::NOT_READY, &()),
             Self::Map { head, positions, more } => {
                 let positions = ByteBuf::from(runs::encode(positions));
-                message(7, &(ByteBuf::from(&**head), positions, more))
+                message(response_kind::MAP, &(ByteBuf::from(&**head), positions, more))
             }
             Self::Records { head, records } => {
-                let records = buffers::<RECORDS_PER_PAGE_MAX>(records);
-                message(8, &(ByteBuf::from(&**head), records))
+                let records = to_wire_list::<RECORDS_PER_PAGE_MAX>(records);
+                message(response_kind::RECORDS, &(ByteBuf::from(&**head), records))
             }
-            Self::Membership(answer) => [vec![9], answer.encode()].concat(),
+            Self::Membership(answer) => [vec![response_kind::MEMBERSHIP], answer.encode()].concat(),
         }
     }
 
@@ -351,37 +401,48 @@ impl Response {
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
         let (kind, fields) = split(bytes)?;
         match kind {
-            1 => read(fields).map(|()| Self::Same),
-            2 => {
-                let (buckets,): (ByteBuf,) = read(fields)?;
+            response_kind::SAME => decode_fields(fields).map(|()| Self::Same),
+            response_kind::BUCKETS => {
+                let (buckets,): (ByteBuf,) = decode_fields(fields)?;
                 match buckets.as_chunks::<8>() {
                     (chunks, []) if chunks.len() == BUCKETS => Ok(Self::Buckets(chunks.to_vec())),
                     _ => Err(CodecError::Invalid("another number of buckets than there are")),
                 }
             }
-            3 => read(fields).map(|(summaries,)| Self::Summaries(summaries)),
-            4 => {
-                let (heads,): (List<(Statements, ByteBuf), HEADS_PER_MESSAGE_MAX>,) = read(fields)?;
+            response_kind::SUMMARIES => {
+                decode_fields(fields).map(|(summaries,)| Self::Summaries(summaries))
+            }
+            response_kind::HEADS => {
+                let (heads,): (List<(Statements, ByteBuf), HEADS_PER_MESSAGE_MAX>,) =
+                    decode_fields(fields)?;
                 let heads = heads.0.into_iter().map(|(statements, head)| AgencyHead {
-                    statements: vectors(statements),
+                    statements: from_wire_list(statements),
                     head: head.into_vec(),
                 });
                 Ok(Self::Heads(heads.collect()))
             }
-            5 => read(fields).map(|(head, records, more): (ByteBuf, Records, bool)| {
-                Self::Page(Page { head: head.into_vec(), records: vectors(records), more })
-            }),
-            6 => read(fields).map(|()| Self::NotReady),
-            7 => {
-                let (head, positions, more): (ByteBuf, ByteBuf, bool) = read(fields)?;
+            response_kind::PAGE => {
+                decode_fields(fields).map(|(head, records, more): (ByteBuf, Records, bool)| {
+                    Self::Page(Page {
+                        head: head.into_vec(),
+                        records: from_wire_list(records),
+                        more,
+                    })
+                })
+            }
+            response_kind::NOT_READY => decode_fields(fields).map(|()| Self::NotReady),
+            response_kind::MAP => {
+                let (head, positions, more): (ByteBuf, ByteBuf, bool) = decode_fields(fields)?;
                 let positions = runs::decode(&positions, POSITIONS_PER_MAP_MAX)?;
                 Ok(Self::Map { head: head.into_vec(), positions, more })
             }
-            8 => read(fields).map(|(head, records): (ByteBuf, Records)| Self::Records {
-                head: head.into_vec(),
-                records: vectors(records),
-            }),
-            9 => membership::Answer::decode(fields).map(Self::Membership),
+            response_kind::RECORDS => {
+                decode_fields(fields).map(|(head, records): (ByteBuf, Records)| Self::Records {
+                    head: head.into_vec(),
+                    records: from_wire_list(records),
+                })
+            }
+            response_kind::MEMBERSHIP => membership::Answer::decode(fields).map(Self::Membership),
             _ => Err(CodecError::Invalid("an answer of a kind this version does not know")),
         }
     }
@@ -398,11 +459,13 @@ pub(crate) fn split(bytes: &[u8]) -> Result<(u8, &[u8]), CodecError> {
     Ok((kind, fields))
 }
 
-fn read<T: Serialize + serde::de::DeserializeOwned>(fields: &[u8]) -> Result<T, CodecError> {
+fn decode_fields<T: Serialize + serde::de::DeserializeOwned>(
+    fields: &[u8],
+) -> Result<T, CodecError> {
     codec::decode(fields, MESSAGE_BYTES_MAX)
 }
 
-fn at_most(count: usize, count_max: usize) -> Result<(), CodecError> {
+fn check_count(count: usize, count_max: usize) -> Result<(), CodecError> {
     if count > count_max {
         return Err(CodecError::Invalid("a list longer than its limit"));
     }
@@ -445,10 +508,10 @@ impl<'de, T: Deserialize<'de>, const MAX: usize> Visitor<'de> for Bounded<T, MAX
 type Records = List<ByteBuf, RECORDS_PER_PAGE_MAX>;
 type Statements = List<ByteBuf, STATEMENTS_MAX>;
 
-fn buffers<const MAX: usize>(list: &[Vec<u8>]) -> List<ByteBuf, MAX> {
+fn to_wire_list<const MAX: usize>(list: &[Vec<u8>]) -> List<ByteBuf, MAX> {
     List(list.iter().cloned().map(ByteBuf::from).collect())
 }
 
-fn vectors<const MAX: usize>(list: List<ByteBuf, MAX>) -> Vec<Vec<u8>> {
+fn from_wire_list<const MAX: usize>(list: List<ByteBuf, MAX>) -> Vec<Vec<u8>> {
     list.0.into_iter().map(ByteBuf::into_vec).collect()
 }

@@ -93,10 +93,10 @@ impl RecoveryKeys {
     ///
     /// Fails if one of them is the agency's current or next key.
     pub fn name_in(self, keys: &mut Keys) -> Result<(), RecoveryKeysError> {
-        let is_own =
+        let is_agency_key =
             |key: &&PublicKey| **key == keys.key || key.commitment() == keys.next_key_commitment;
-        if let Some(own) = self.keys.iter().find(is_own) {
-            return Err(RecoveryKeysError::Own(Box::new(*own)));
+        if let Some(agency_key) = self.keys.iter().find(is_agency_key) {
+            return Err(RecoveryKeysError::Own(Box::new(*agency_key)));
         }
         keys.recovery_threshold = self.threshold;
         keys.recovery_keys = self.keys;
@@ -146,11 +146,12 @@ impl RecoveryDraft {
 
     /// Decodes a draft, and verifies its statements and signatures.
     pub fn decode(bytes: &[u8]) -> Result<Self, RecoveryError> {
+        // The version follows the one-byte array header.
         if bytes.get(1).copied() != Some(DRAFT_VERSION) {
             return Err(CodecError::Invalid("it was created by another version of Dela").into());
         }
 
-        let DraftBytes(_, statements, name, payload, signed) =
+        let DraftBytes(_, statements, name, payload, signatures) =
             codec::decode(bytes, DRAFT_BYTES_MAX)?;
         let agency = Agency::open(statements.into_iter().map(ByteBuf::into_vec).collect())?;
         let payload = payload.into_vec();
@@ -161,10 +162,10 @@ impl RecoveryDraft {
             return Err(AgencyError::OutOfPlace.into());
         }
 
-        for part in signed {
-            let part = part.into_vec();
-            let by = draft.signer_of(&part)?;
-            draft.take(by, part);
+        for signature in signatures {
+            let signature = signature.into_vec();
+            let signer = draft.signer_of(&signature)?;
+            draft.add_signature(signer, signature);
         }
         Ok(draft)
     }
@@ -206,7 +207,7 @@ impl RecoveryDraft {
             return Err(RecoveryError::NotAHolder(Box::new(by)));
         }
         let part = cose::sign(key, Domain::Recovery, SCOPE, &self.payload);
-        self.take(by, part);
+        self.add_signature(by, part);
         Ok(())
     }
 
@@ -216,7 +217,7 @@ impl RecoveryDraft {
             return Err(RecoveryError::OtherDraft);
         }
         for (by, part) in other.signed {
-            self.take(by, part);
+            self.add_signature(by, part);
         }
         Ok(())
     }
@@ -230,7 +231,7 @@ impl RecoveryDraft {
         Ok(agency)
     }
 
-    fn take(&mut self, by: PublicKey, part: Vec<u8>) {
+    fn add_signature(&mut self, by: PublicKey, part: Vec<u8>) {
         if !self.signers().any(|signer| *signer == by) {
             self.signed.push((by, part));
             self.signed.sort_by(|(one, _), (other, _)| one.as_bytes().cmp(other.as_bytes()));

@@ -95,9 +95,12 @@ pub(super) fn walk<'a>(
     let mut last_subject = None;
     let mut triples = 0_usize;
 
+    // A description is an array of `[subject, properties]`.
     for _ in 0..items.non_empty_array()? {
         items.expect_item(Item::Array(2))?;
-        let ObjectRef::Node(subject) = object(&mut items)? else { return Err(items.malformed()) };
+        let ObjectRef::Node(subject) = read_object(&mut items)? else {
+            return Err(items.malformed());
+        };
         // The entity comes first. The other subjects follow in ascending order, without it.
         match entity {
             None => entity = Some(subject),
@@ -105,28 +108,9 @@ pub(super) fn walk<'a>(
             Some(_) => check_ascending(&mut last_subject, subject)?,
         }
 
-        let properties = items.non_empty_array()?;
-        let mut last_predicate = None;
-        visit(Step::Subject(subject, properties));
-
-        for _ in 0..properties {
-            items.expect_item(Item::Array(2))?;
-            let predicate = bounded(items.text()?)?;
-            check_ascending(&mut last_predicate, predicate)?;
-            let objects = items.non_empty_array()?;
-            let mut last_object = None;
-            triples = triples.saturating_add(objects);
-            if triples > TRIPLES_MAX {
-                return Err(BEYOND_LIMITS);
-            }
-
-            visit(Step::Predicate(predicate, objects));
-            for _ in 0..objects {
-                let object = object(&mut items)?;
-                check_ascending(&mut last_object, object)?;
-                visit(Step::Object(object));
-            }
-        }
+        let property_count = items.non_empty_array()?;
+        visit(Step::Subject(subject, property_count));
+        walk_properties(&mut items, property_count, &mut triples, &mut visit)?;
     }
 
     items.end()?;
@@ -134,29 +118,60 @@ pub(super) fn walk<'a>(
     Ok(iri)
 }
 
+/// Validates and visits a subject's properties, and adds their objects to the count of `triples`.
+fn walk_properties<'a>(
+    items: &mut Items<'a>,
+    property_count: usize,
+    triples: &mut usize,
+    visit: &mut impl FnMut(Step<'a>),
+) -> Result<(), CodecError> {
+    let mut last_predicate = None;
+    // A property is `[predicate, objects]`.
+    for _ in 0..property_count {
+        items.expect_item(Item::Array(2))?;
+        let predicate = within_iri_limit(items.text()?)?;
+        check_ascending(&mut last_predicate, predicate)?;
+
+        let object_count = items.non_empty_array()?;
+        *triples = triples.saturating_add(object_count);
+        if *triples > TRIPLES_MAX {
+            return Err(BEYOND_LIMITS);
+        }
+        visit(Step::Predicate(predicate, object_count));
+
+        let mut last_object = None;
+        for _ in 0..object_count {
+            let object = read_object(items)?;
+            check_ascending(&mut last_object, object)?;
+            visit(Step::Object(object));
+        }
+    }
+    Ok(())
+}
+
 /// Checks that `next` sorts after `last`, and replaces `last` with it.
 fn check_ascending<T: Ord + Copy>(last: &mut Option<T>, next: T) -> Result<(), CodecError> {
     if last.replace(next) < Some(next) { Ok(()) } else { Err(CodecError::NotDeterministic) }
 }
 
-const fn bounded(name: &str) -> Result<&str, CodecError> {
+const fn within_iri_limit(name: &str) -> Result<&str, CodecError> {
     if name.len() > IRI_BYTES_MAX { Err(BEYOND_LIMITS) } else { Ok(name) }
 }
 
-/// Reads an object. Text is an IRI, a number is a blank node, and an array is a literal: `[text]`,
-/// `[text, language]` or `[text, null, datatype]`.
-fn object<'a>(items: &mut Items<'a>) -> Result<ObjectRef<'a>, CodecError> {
+/// Reads an object. Text is an IRI, a number is a blank node, and an array is a literal.
+fn read_object<'a>(items: &mut Items<'a>) -> Result<ObjectRef<'a>, CodecError> {
+    // A literal is `[text]`, `[text, language]` or `[text, null, datatype]`.
     Ok(match items.item()? {
-        Item::Text(iri) => ObjectRef::Node(NodeRef::Iri(bounded(iri)?)),
+        Item::Text(iri) => ObjectRef::Node(NodeRef::Iri(within_iri_limit(iri)?)),
         Item::Unsigned(number) => ObjectRef::Node(NodeRef::Blank(number)),
         Item::Array(1) => ObjectRef::Literal(items.text()?, KindRef::Plain),
         Item::Array(2) => {
-            ObjectRef::Literal(items.text()?, KindRef::Language(bounded(items.text()?)?))
+            ObjectRef::Literal(items.text()?, KindRef::Language(within_iri_limit(items.text()?)?))
         }
         Item::Array(3) => {
             let text = items.text()?;
             items.expect_item(Item::Null)?;
-            ObjectRef::Literal(text, KindRef::Typed(bounded(items.text()?)?))
+            ObjectRef::Literal(text, KindRef::Typed(within_iri_limit(items.text()?)?))
         }
         Item::Array(_) | Item::Null => return Err(items.malformed()),
     })

@@ -31,9 +31,9 @@ impl Act {
     /// Returns the encoding for sending and storing: one byte for the kind, then the act's bytes.
     pub fn encode(&self) -> Vec<u8> {
         let (kind, bytes) = match self {
-            Self::Charter(charter) => (1, charter.bytes()),
-            Self::Motion(motion) => (2, motion.bytes()),
-            Self::Vote(vote) => (3, vote.bytes()),
+            Self::Charter(charter) => (kind::CHARTER, charter.bytes()),
+            Self::Motion(motion) => (kind::MOTION, motion.bytes()),
+            Self::Vote(vote) => (kind::VOTE, vote.bytes()),
         };
         [&[kind], bytes].concat()
     }
@@ -45,12 +45,12 @@ impl Act {
     /// Fails if the act is invalid. A kind that only a later version knows gives
     /// [`FederationError::Later`], which is not the sender's fault.
     pub fn decode(bytes: &[u8], federation: &FederationId) -> Result<Self, FederationError> {
-        let (kind, rest) = bytes.split_first().ok_or(CodecError::Malformed { offset: 0 })?;
-        let rest = rest.to_vec();
+        let (&kind, signed) = bytes.split_first().ok_or(CodecError::Malformed { offset: 0 })?;
+        let signed = signed.to_vec();
         Ok(match kind {
-            1 => Self::Charter(Charter::decode(rest)?),
-            2 => Self::Motion(Motion::decode(rest, federation)?),
-            3 => Self::Vote(Vote::decode(rest, federation)?),
+            kind::CHARTER => Self::Charter(Charter::decode(signed)?),
+            kind::MOTION => Self::Motion(Motion::decode(signed, federation)?),
+            kind::VOTE => Self::Vote(Vote::decode(signed, federation)?),
             _ => return Err(FederationError::Later),
         })
     }
@@ -59,15 +59,19 @@ impl Act {
     /// seat cannot create many distinct copies of one vote.
     pub fn key(&self) -> ActKey {
         match self {
-            Self::Charter(charter) => shortened(charter.id().as_bytes()),
-            Self::Motion(motion) => shortened(motion.id().as_bytes()),
+            Self::Charter(charter) => truncate_to_key(charter.id().as_bytes()),
+            Self::Motion(motion) => truncate_to_key(motion.id().as_bytes()),
             Self::Vote(vote) => vote_key(&vote.motion(), vote.voter().as_bytes(), vote.is_for()),
         }
     }
 }
 
-/// The kinds of act that release 0.2.0 lacks. [`Act`] cannot grow, because programs match on it.
+/// The first byte of an encoded act. Release 0.2.0 knows only the first three, and [`Act`] cannot
+/// grow, because programs match on it.
 pub(crate) mod kind {
+    pub(super) const CHARTER: u8 = 1;
+    pub(crate) const MOTION: u8 = 2;
+    pub(crate) const VOTE: u8 = 3;
     /// A seat's closing of a replaced council.
     pub(crate) const CLOSING: u8 = 4;
     /// The card of a recovered agency, with its new council key.
@@ -113,18 +117,30 @@ impl AnyAct {
             Self::Closing(_) | Self::RecoveredSeat(_) => None,
         }
     }
+
+    pub(super) const fn as_motion(&self) -> Option<&Motion> {
+        match self {
+            Self::Plain(Act::Motion(motion)) | Self::ByRecoveredKey(Act::Motion(motion)) => {
+                Some(motion)
+            }
+            Self::Plain(_)
+            | Self::ByRecoveredKey(_)
+            | Self::Closing(_)
+            | Self::RecoveredSeat(_) => None,
+        }
+    }
 }
 
 /// Returns the key of an act or an application that is identified by these bytes.
 pub(crate) fn key_of(kind: u8, bytes: &[u8]) -> ActKey {
-    shortened(&hash("dela 1 act", &[&[kind], bytes]))
+    truncate_to_key(&hash("dela 1 act", &[&[kind], bytes]))
 }
 
 pub(super) fn vote_key(motion: &MotionId, voter: &[u8; 32], is_for: bool) -> ActKey {
-    shortened(&hash("dela 1 vote", &[motion.as_bytes(), voter, &[u8::from(is_for)]]))
+    truncate_to_key(&hash("dela 1 vote", &[motion.as_bytes(), voter, &[u8::from(is_for)]]))
 }
 
-pub(super) fn shortened(bytes: &[u8; 32]) -> ActKey {
+pub(super) fn truncate_to_key(bytes: &[u8; 32]) -> ActKey {
     let (chunks, _) = bytes.as_chunks::<16>();
     chunks.first().copied().unwrap_or_default()
 }

@@ -113,23 +113,13 @@ impl Card {
             issued_at,
         ) = payload;
 
-        let texts = [&name, &organisation_number, &domain];
-        let refused = if version != VERSION {
-            Some("a card of another version")
-        } else if statements.len() > STATEMENTS_MAX {
-            Some("more key statements than an agency may make")
-        } else if name.trim().is_empty() {
-            Some("a card without a name")
-        } else if texts.iter().any(|text| text.len() > CARD_TEXT_BYTES_MAX) {
-            Some("a name, number or domain longer than any is")
-        } else if texts.iter().any(|text| text.chars().any(char::is_control)) {
-            Some("a name, number or domain with control characters")
-        } else {
-            None
-        };
-        if let Some(reason) = refused {
-            return Err(CodecError::Invalid(reason).into());
+        if version != VERSION {
+            return Err(CodecError::Invalid("a card of another version").into());
         }
+        if statements.len() > STATEMENTS_MAX {
+            return Err(CodecError::Invalid("more key statements than an agency may make").into());
+        }
+        check_texts(&name, &organisation_number, &domain).map_err(CodecError::Invalid)?;
 
         let agency = Agency::open(statements.into_iter().map(ByteBuf::into_vec).collect())?;
         let key = &agency.current().key;
@@ -186,6 +176,29 @@ impl Card {
     }
 }
 
+fn check_texts(name: &str, organisation_number: &str, domain: &str) -> Result<(), &'static str> {
+    let texts = [name, organisation_number, domain];
+    if name.trim().is_empty() {
+        Err("a card without a name")
+    } else if texts.iter().any(|text| text.len() > CARD_TEXT_BYTES_MAX) {
+        Err("a name, number or domain longer than any is")
+    } else if texts.iter().any(|text| text.chars().any(char::is_control)) {
+        Err("a name, number or domain with control characters")
+    } else {
+        Ok(())
+    }
+}
+
+/// Returns whether the last digit is the Luhn check digit of an even number of digits.
+fn has_luhn_check_digit(digits: &[u32]) -> bool {
+    let mut sum = 0_u32;
+    for (index, digit) in digits.iter().enumerate() {
+        let product = if index % 2 == 0 { digit * 2 } else { *digit };
+        sum += product / 10 + product % 10;
+    }
+    sum.is_multiple_of(10)
+}
+
 /// Validates a Swedish organisation number, such as `212000-0142` with or without the hyphen, and
 /// returns its ten digits. The third digit must be at least 2, and the last is a Luhn check digit
 /// (lag 1974:174; Skatteverket, SKV 709).
@@ -200,13 +213,9 @@ pub fn organisation_number(text: &str) -> Option<String> {
     let digits: Option<Vec<u32>> = bare.chars().map(|digit| digit.to_digit(10)).collect();
     let digits = digits.filter(|digits| digits.len() == 10)?;
 
-    let luhn_term = |(place, digit): (usize, &u32)| {
-        let product = digit * if place % 2 == 0 { 2 } else { 1 };
-        product / 10 + product % 10
-    };
-    let sum: u32 = digits.iter().enumerate().map(luhn_term).sum();
+    // A lower third digit is the month of a personal identity number.
     let is_organisation = digits.get(2).is_some_and(|third| *third >= 2);
-    (sum.is_multiple_of(10) && is_organisation).then_some(bare)
+    (is_organisation && has_luhn_check_digit(&digits)).then_some(bare)
 }
 
 #[cfg(test)]

@@ -73,7 +73,8 @@ pub fn verify(
     cose::verify(key, Domain::Certificate, federation, &opened.payload, &opened.signature)?;
 
     let is_within_lifetime = until.since(from) <= CERTIFICATE_LIFETIME;
-    if !is_within_lifetime || from > now.after(CLOCK_SKEW_MAX) || until <= now {
+    let is_current = from <= now.after(CLOCK_SKEW_MAX) && now < until;
+    if !is_within_lifetime || !is_current {
         return Err(CertificateError::NotNow { from, until });
     }
     Ok(())

@@ -274,57 +274,81 @@ impl Charter {
 }
 
 fn check(statement: &CharterStatement) -> Result<(), CharterError> {
-    let CharterStatement { name, purpose, seats, thresholds, founders, .. } = statement;
+    check_texts(statement)
+        .and_then(|()| check_council(statement))
+        .and_then(|()| check_lineage(statement))
+        .map_err(CharterError::Unsound)
+}
+
+fn check_texts(statement: &CharterStatement) -> Result<(), &'static str> {
+    let CharterStatement { name, purpose, seats, .. } = statement;
     let texts = || seats.iter().map(|seat| &seat.name).chain([name, purpose]);
-    let count = seats.len();
-    let is_reachable = |threshold: u16| (1..=count).contains(&usize::from(threshold));
-    let is_repeated = |index: usize, seat: &Seat| {
-        seats
-            .iter()
-            .skip(index + 1)
-            .any(|other| other.key == seat.key || other.agency == seat.agency)
-    };
-    let is_first = statement.number == 1;
+    if name.trim().is_empty() {
+        Err("has no name")
+    } else if texts().any(|text| text.len() > CHARTER_TEXT_BYTES_MAX) {
+        Err("has a name or purpose longer than anybody reads")
+    } else if texts().any(|text| text.chars().any(char::is_control)) {
+        Err("has control characters in a name or purpose")
+    } else {
+        Ok(())
+    }
+}
+
+/// Checks the seats, the thresholds and the default quota.
+fn check_council(statement: &CharterStatement) -> Result<(), &'static str> {
+    let CharterStatement { seats, thresholds, records_max, .. } = statement;
+    let Thresholds { admit, revoke, amend } = *thresholds;
+    let is_reachable = |threshold: u16| (1..=seats.len()).contains(&usize::from(threshold));
+
+    if seats.is_empty() {
+        Err("has no council")
+    } else if any_pair(seats, |seat, other| seat.key == other.key || seat.agency == other.agency) {
+        Err("gives two seats to one key or one agency")
+    } else if ![admit, revoke, amend].into_iter().all(is_reachable) {
+        Err("has a threshold that its council cannot reach")
+    } else if usize::from(amend) * 2 <= seats.len() {
+        Err("could be amended in two ways at once: it takes more than half of the council")
+    } else if !(1..=RECORDS_PER_AGENCY_MAX).contains(records_max) {
+        Err("lets members publish nothing, or more than any node keeps")
+    } else {
+        Ok(())
+    }
+}
+
+/// Checks that the first charter has founders and no past, and that a later one is the opposite.
+fn check_lineage(statement: &CharterStatement) -> Result<(), &'static str> {
+    let CharterStatement { number, previous, seats, founders, carried, .. } = statement;
+    let is_first = *number == 1;
+    if is_first != previous.is_none() {
+        return Err("is not the first and names none before it, or the other way round");
+    }
+    if !is_first {
+        return if founders.is_empty() {
+            Ok(())
+        } else {
+            Err("names founders and is not the first")
+        };
+    }
+
     let is_founder = |seat: &Seat| {
         let founder = founders.iter().find(|card| card.id() == seat.agency);
         founder.is_some_and(|card| card.statement().council_key == seat.key)
     };
-
-    let is_repeated_founder = |(index, card): (usize, &Card)| {
-        founders.iter().skip(index + 1).any(|other| other.id() == card.id())
-    };
-
-    let reason = if name.trim().is_empty() {
-        "has no name"
-    } else if texts().any(|text| text.len() > CHARTER_TEXT_BYTES_MAX) {
-        "has a name or purpose longer than anybody reads"
-    } else if texts().any(|text| text.chars().any(char::is_control)) {
-        "has control characters in a name or purpose"
-    } else if seats.is_empty() {
-        "has no council"
-    } else if seats.iter().enumerate().any(|(index, seat)| is_repeated(index, seat)) {
-        "gives two seats to one key or one agency"
-    } else if ![thresholds.admit, thresholds.revoke, thresholds.amend].into_iter().all(is_reachable)
-    {
-        "has a threshold that its council cannot reach"
-    } else if usize::from(thresholds.amend) * 2 <= count {
-        "could be amended in two ways at once: it takes more than half of the council"
-    } else if statement.records_max == 0 || statement.records_max > RECORDS_PER_AGENCY_MAX {
-        "lets members publish nothing, or more than any node keeps"
-    } else if is_first != statement.previous.is_none() {
-        "is not the first and names none before it, or the other way round"
-    } else if is_first && (!statement.carried.is_empty() || founders.is_empty()) {
-        "is the first, and names no founders, or decisions before it"
-    } else if is_first && !seats.iter().all(is_founder) {
-        "seats somebody on the council who is no founder, or with another key"
-    } else if !is_first && !founders.is_empty() {
-        "names founders and is not the first"
+    if !carried.is_empty() || founders.is_empty() {
+        Err("is the first, and names no founders, or decisions before it")
+    } else if !seats.iter().all(is_founder) {
+        Err("seats somebody on the council who is no founder, or with another key")
     } else if founders.iter().any(|card| card.statement().federation != FederationId::ANY) {
-        "has a founder whose card was made for another federation"
-    } else if founders.iter().enumerate().any(is_repeated_founder) {
-        "names a founder twice"
+        Err("has a founder whose card was made for another federation")
+    } else if any_pair(founders, |card, other| card.id() == other.id()) {
+        Err("names a founder twice")
     } else {
-        return Ok(());
-    };
-    Err(CharterError::Unsound(reason))
+        Ok(())
+    }
+}
+
+/// Returns whether `conflict` holds for any two of the items.
+fn any_pair<T>(items: &[T], conflict: impl Fn(&T, &T) -> bool) -> bool {
+    let mut indexed = items.iter().enumerate();
+    indexed.any(|(index, item)| items.iter().skip(index + 1).any(|other| conflict(item, other)))
 }

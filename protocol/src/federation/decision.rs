@@ -207,31 +207,8 @@ impl Motion {
         federation: &FederationId,
         statement: &MotionStatement,
     ) -> Vec<u8> {
-        let none = ByteBuf::new();
-        let decision = &statement.decision;
-        let (kind, generation, numbers, bytes, successor) = match decision {
-            Decision::Admit { card, generation } => {
-                (1, *generation, (0, 0), ByteBuf::from(card.bytes()), None)
-            }
-            Decision::Suspend { generation, .. } => (2, *generation, (0, 0), none, None),
-            Decision::Revoke { generation, disposition, last_head, successor, .. } => {
-                let code = match disposition {
-                    Disposition::Keep => 0,
-                    Disposition::Hide => 1,
-                    Disposition::Purge => 2,
-                };
-                let head = last_head.as_ref().map_or(none, |head| ByteBuf::from(head.bytes()));
-                (3, *generation, (code, 0), head, *successor)
-            }
-            Decision::Quota { generation, serial, records_max, .. } => {
-                (4, *generation, (*serial, *records_max), none, None)
-            }
-            Decision::Amend(charter) => (5, 0, (0, 0), ByteBuf::from(charter.bytes()), None),
-        };
-
-        // A card already identifies its agency.
-        let agency =
-            if matches!(decision, Decision::Admit { .. }) { None } else { decision.agency() };
+        let Fields { kind, agency, generation, numbers, object, successor } =
+            Fields::of(&statement.decision);
         let payload = MotionPayload(
             VERSION,
             statement.charter,
@@ -240,7 +217,7 @@ impl Motion {
             agency,
             generation,
             numbers,
-            bytes,
+            ByteBuf::from(object),
             successor,
             statement.reason.clone(),
             statement.issued_at,
@@ -274,9 +251,9 @@ impl Motion {
         }
         cose::verify(&mover, Domain::Motion, federation, &opened.payload, &opened.signature)?;
 
-        let parts =
+        let fields =
             Fields { kind, agency, generation, numbers, object: object.into_vec(), successor };
-        let decision = parts.read(federation)?;
+        let decision = fields.into_decision(federation)?;
         let id = MotionId::of(&bytes);
         let statement = MotionStatement { charter, decision, reason, issued_at };
         Ok(Self { bytes, id, mover, statement })
@@ -313,58 +290,140 @@ struct Fields {
     successor: Option<AgencyId>,
 }
 
-impl Fields {
-    /// Builds the decision of this kind. Fields that the kind does not use must be empty or zero.
-    fn read(self, federation: &FederationId) -> Result<Decision, DecisionError> {
-        let Self { kind, agency, generation, numbers, object, successor } = self;
-        let unused = CodecError::Invalid("a motion with what its kind has no use for");
-        let only = |is_only: bool| if is_only { Ok(()) } else { Err(unused) };
-        let whom = || agency.ok_or(CodecError::Invalid("a motion that does not say about whom"));
+/// The kinds of decision.
+const ADMIT: u8 = 1;
+const SUSPEND: u8 = 2;
+const REVOKE: u8 = 3;
+const QUOTA: u8 = 4;
+const AMEND: u8 = 5;
 
-        Ok(match kind {
-            1 => {
-                only(agency.is_none() && successor.is_none() && numbers == (0, 0))?;
-                let card = Card::decode(object)?;
-                if card.statement().federation != *federation {
-                    return Err(CodecError::Invalid("a card made for another federation").into());
-                }
-                Decision::Admit { card, generation }
+const NO_NUMBERS: (u32, u64) = (0, 0);
+
+const UNUSED_FIELD: CodecError = CodecError::Invalid("a motion with what its kind has no use for");
+const NO_AGENCY: CodecError = CodecError::Invalid("a motion that does not say about whom");
+
+/// Returns the numbers of a revocation, of which the first is its disposition.
+const fn disposition_numbers(disposition: Disposition) -> (u32, u64) {
+    match disposition {
+        Disposition::Keep => (0, 0),
+        Disposition::Hide => (1, 0),
+        Disposition::Purge => (2, 0),
+    }
+}
+
+impl Fields {
+    /// Returns the fields of a kind, with everything else empty or zero.
+    const fn blank(kind: u8) -> Self {
+        Self {
+            kind,
+            agency: None,
+            generation: 0,
+            numbers: NO_NUMBERS,
+            object: Vec::new(),
+            successor: None,
+        }
+    }
+
+    fn of(decision: &Decision) -> Self {
+        // An admission names no agency, because its card already does.
+        let agency = decision.agency();
+        match decision {
+            Decision::Admit { card, generation } => Self {
+                generation: *generation,
+                object: card.bytes().to_vec(),
+                ..Self::blank(ADMIT)
+            },
+            Decision::Suspend { generation, .. } => {
+                Self { agency, generation: *generation, ..Self::blank(SUSPEND) }
             }
-            2 => {
-                only(object.is_empty() && successor.is_none() && numbers == (0, 0))?;
-                Decision::Suspend { agency: whom()?, generation }
+            Decision::Revoke { generation, disposition, last_head, successor, .. } => Self {
+                kind: REVOKE,
+                agency,
+                generation: *generation,
+                numbers: disposition_numbers(*disposition),
+                object: last_head.as_ref().map_or_default(|head| head.bytes().to_vec()),
+                successor: *successor,
+            },
+            Decision::Quota { generation, serial, records_max, .. } => {
+                let numbers = (*serial, *records_max);
+                Self { agency, generation: *generation, numbers, ..Self::blank(QUOTA) }
             }
-            3 => {
-                // The first number is the disposition. Only `Keep` comes with a head, which marks
-                // the last version of the catalogue that is kept.
-                let (disposition, is_pinned) = match numbers {
-                    (0, 0) => (Disposition::Keep, true),
-                    (1, 0) => (Disposition::Hide, false),
-                    (2, 0) => (Disposition::Purge, false),
-                    _ => return Err(unused.into()),
-                };
-                only(object.is_empty() != is_pinned)?;
-                let last_head = if is_pinned { Some(Head::decode(object)?) } else { None };
-                if last_head.as_ref().is_some_and(|head| Some(head.agency()) != agency) {
-                    return Err(HeadError::OtherAgency.into());
-                }
-                Decision::Revoke { agency: whom()?, generation, disposition, last_head, successor }
+            Decision::Amend(charter) => {
+                Self { agency, object: charter.bytes().to_vec(), ..Self::blank(AMEND) }
             }
-            4 => {
-                only(object.is_empty() && successor.is_none())?;
-                let (serial, records_max) = numbers;
-                if records_max > RECORDS_PER_AGENCY_MAX {
-                    return Err(CodecError::Invalid("a quota beyond what nodes keep").into());
-                }
-                Decision::Quota { agency: whom()?, generation, serial, records_max }
-            }
-            5 => {
-                only(agency.is_none() && successor.is_none() && generation == 0)?;
-                only(numbers == (0, 0))?;
-                Decision::Amend(Charter::decode(object)?)
-            }
-            _ => return Err(DecisionError::Later),
-        })
+        }
+    }
+
+    /// Builds the decision of this kind. Fields that the kind does not use must be empty or zero.
+    fn into_decision(self, federation: &FederationId) -> Result<Decision, DecisionError> {
+        match self.kind {
+            ADMIT => self.into_admission(federation),
+            SUSPEND => self.into_suspension(),
+            REVOKE => self.into_revocation(),
+            QUOTA => self.into_quota(),
+            AMEND => self.into_amendment(),
+            _ => Err(DecisionError::Later),
+        }
+    }
+
+    fn into_admission(self, federation: &FederationId) -> Result<Decision, DecisionError> {
+        if self.agency.is_some() || self.successor.is_some() || self.numbers != NO_NUMBERS {
+            return Err(UNUSED_FIELD.into());
+        }
+        let card = Card::decode(self.object)?;
+        if card.statement().federation != *federation {
+            return Err(CodecError::Invalid("a card made for another federation").into());
+        }
+        Ok(Decision::Admit { card, generation: self.generation })
+    }
+
+    fn into_suspension(self) -> Result<Decision, DecisionError> {
+        if !self.object.is_empty() || self.successor.is_some() || self.numbers != NO_NUMBERS {
+            return Err(UNUSED_FIELD.into());
+        }
+        Ok(Decision::Suspend { agency: self.agency.ok_or(NO_AGENCY)?, generation: self.generation })
+    }
+
+    fn into_revocation(self) -> Result<Decision, DecisionError> {
+        let Self { agency, generation, numbers, object, successor, .. } = self;
+        let mut dispositions =
+            [Disposition::Keep, Disposition::Hide, Disposition::Purge].into_iter();
+        let disposition = dispositions
+            .find(|disposition| disposition_numbers(*disposition) == numbers)
+            .ok_or(UNUSED_FIELD)?;
+
+        // Only `Keep` comes with a head, which marks the last version of the catalogue that is kept.
+        let has_head = !object.is_empty();
+        if has_head != (disposition == Disposition::Keep) {
+            return Err(UNUSED_FIELD.into());
+        }
+        let last_head = if has_head { Some(Head::decode(object)?) } else { None };
+        if last_head.as_ref().is_some_and(|head| Some(head.agency()) != agency) {
+            return Err(HeadError::OtherAgency.into());
+        }
+
+        let agency = agency.ok_or(NO_AGENCY)?;
+        Ok(Decision::Revoke { agency, generation, disposition, last_head, successor })
+    }
+
+    fn into_quota(self) -> Result<Decision, DecisionError> {
+        if !self.object.is_empty() || self.successor.is_some() {
+            return Err(UNUSED_FIELD.into());
+        }
+        let (serial, records_max) = self.numbers;
+        if records_max > RECORDS_PER_AGENCY_MAX {
+            return Err(CodecError::Invalid("a quota beyond what nodes keep").into());
+        }
+        let agency = self.agency.ok_or(NO_AGENCY)?;
+        Ok(Decision::Quota { agency, generation: self.generation, serial, records_max })
+    }
+
+    fn into_amendment(self) -> Result<Decision, DecisionError> {
+        let names_agency = self.agency.is_some() || self.successor.is_some();
+        if names_agency || self.generation != 0 || self.numbers != NO_NUMBERS {
+            return Err(UNUSED_FIELD.into());
+        }
+        Ok(Decision::Amend(Charter::decode(self.object)?))
     }
 }
 

@@ -12,7 +12,7 @@
 use super::charter::Seat;
 use super::decision::{Decision, Motion, Vote};
 use super::flaw::RuleFlaw;
-use super::{Act, Admittance, Federation, Outcome, ProposalError};
+use super::{Act, Admittance, FOR, Federation, Outcome, ProposalError};
 use crate::head::Head;
 use crate::id::AgencyId;
 use crate::key::SecretKey;
@@ -23,7 +23,7 @@ pub(crate) const RENEWAL: &str = "Behåll även det som publicerades under omrö
                       Also keep what was published during the vote";
 
 /// Returns a revocation with another head.
-fn with_head(motion: &Motion, head: &Head) -> Decision {
+fn decision_with_head(motion: &Motion, head: &Head) -> Decision {
     let mut decision = motion.statement().decision.clone();
     if let Decision::Revoke { last_head, .. } = &mut decision {
         *last_head = Some(head.clone());
@@ -48,35 +48,45 @@ impl Federation {
             let (kept, pin) = self.pinned(&agency)?;
             let decision = &motion.statement().decision;
             let Decision::Revoke { last_head: Some(head), .. } = decision else { return None };
-            let renews = head.rank() > pin.rank() && with_head(kept, head) == *decision;
+            let renews = head.rank() > pin.rank() && decision_with_head(kept, head) == *decision;
             renews.then_some((motion, head, self.outcome(&motion.id())?))
         })
     }
 
     /// Returns whether the node of `own` retains a complete catalogue beyond its pinned head.
-    pub(crate) fn retains(&self, own: Option<AgencyId>, held: &Head) -> bool {
-        let Some((kept, pin)) = self.pinned(&held.agency()) else { return false };
-        let has_changed = held.rank() > pin.rank() && !has_same_records(held, pin);
-        if !has_changed || self.breaks(RuleFlaw::PinsProposedHead) {
+    pub(crate) fn retains(&self, own_agency: Option<AgencyId>, held: &Head) -> bool {
+        let Some((revocation, pin)) = self.pinned(&held.agency()) else { return false };
+        let is_beyond_pin = held.rank() > pin.rank() && !has_same_records(held, pin);
+        if !is_beyond_pin || self.breaks(RuleFlaw::PinsProposedHead) {
             return false;
         }
-        let mut seats = self.charter().into_iter().flat_map(|charter| &charter.statement().seats);
-        let seat = seats.find(|seat| Some(seat.agency) == own);
 
-        let is_proposed = self
+        let has_open_renewal = self
             .renewals(held.agency())
             .any(|(_, head, outcome)| outcome == Outcome::Open && head.rank() >= held.rank());
+        if has_open_renewal {
+            return true;
+        }
 
-        // The seats may have missed what was published before the agency lost its standing.
-        let generation = kept.statement().decision.standing_generation();
-        let endings = self.motions_about(held.agency()).filter(|motion| {
-            motion.admitted().is_none()
-                && motion.statement().decision.standing_generation() == generation
-                && self.is_in_force(motion)
+        // A seat retains the records in order to propose them. Any node retains what was published
+        // before the agency lost its standing, which the seats may have missed.
+        let mut seats = self.charter().into_iter().flat_map(|charter| &charter.statement().seats);
+        let own_seat = seats.find(|seat| Some(seat.agency) == own_agency);
+        let ended_at = self.standing_ended_at(held.agency(), revocation);
+        let predates_ending =
+            ended_at.is_some_and(|ended_at| held.commitment().issued_at < ended_at);
+        (own_seat.is_some() || predates_ending) && !self.is_declined(own_seat, held)
+    }
+
+    /// Returns when the first suspension or revocation of the same generation as `revocation` passed.
+    fn standing_ended_at(&self, agency: AgencyId, revocation: &Motion) -> Option<Timestamp> {
+        let generation = revocation.statement().decision.standing_generation();
+        let endings = self.motions_about(agency).filter(|motion| {
+            let is_same_generation =
+                motion.statement().decision.standing_generation() == generation;
+            motion.admitted().is_none() && is_same_generation && self.is_in_force(motion)
         });
-        let ended_at = endings.map(|motion| self.passed_at(motion)).min();
-        let is_earlier = Some(held.commitment().issued_at) < ended_at;
-        is_proposed || ((seat.is_some() || is_earlier) && !self.is_declined(seat, held))
+        endings.map(|motion| self.passed_at(motion)).min()
     }
 
     /// Returns whether a catalogue has records that the council neither keeps nor is voting on.
@@ -115,34 +125,33 @@ impl Federation {
         };
 
         for agency in self.members.keys().filter(|agency| **agency != seat.agency) {
-            let Some((kept, _)) = self.pinned(agency) else { continue };
-            let Some(held) = held(agency).filter(|head| self.retains(Some(seat.agency), head))
-            else {
+            let Some((revocation, _)) = self.pinned(agency) else { continue };
+            let Some(head) = held(agency) else { continue };
+            if !self.retains(Some(seat.agency), &head) {
                 continue;
-            };
-
-            let mut is_proposed = false;
-            for (motion, head, outcome) in self.renewals(*agency) {
-                // A person's motion may stay open for reasons of its own.
-                if outcome != Outcome::Open
-                    || motion.statement().reason != RENEWAL
-                    || !has_same_records(head, &held)
-                {
-                    continue;
-                }
-                is_proposed = true;
-                let has_voted =
-                    self.has_voted(&public, motion, true) || self.has_voted(&public, motion, false);
-                if !has_voted {
-                    acts.push(Act::Vote(Vote::sign(key, &self.id, motion.id(), true, now)));
-                }
             }
 
-            if !is_proposed && !self.is_declined(Some(seat), &held) {
-                let renewal = self.propose(key, with_head(kept, &held), RENEWAL.to_owned(), now)?;
-                acts.push(Act::Motion(renewal));
+            let open_renewals = self.open_renewals_of(*agency, &head);
+            for motion in &open_renewals {
+                if !self.has_voted_either_way(&public, motion) {
+                    acts.push(Act::Vote(Vote::sign(key, &self.id, motion.id(), FOR, now)));
+                }
+            }
+            if open_renewals.is_empty() && !self.is_declined(Some(seat), &head) {
+                let decision = decision_with_head(revocation, &head);
+                acts.push(Act::Motion(self.propose(key, decision, RENEWAL.to_owned(), now)?));
             }
         }
         Ok(acts)
+    }
+
+    /// Returns the open, automatic renewals that would keep the records of `held`. A person's motion
+    /// may stay open for reasons of its own.
+    fn open_renewals_of(&self, agency: AgencyId, held: &Head) -> Vec<&Motion> {
+        let matching = self.renewals(agency).filter(|(motion, head, outcome)| {
+            let is_automatic = motion.statement().reason == RENEWAL;
+            *outcome == Outcome::Open && is_automatic && has_same_records(head, held)
+        });
+        matching.map(|(motion, ..)| motion).collect()
     }
 }

@@ -3,9 +3,9 @@
 //! Invariant: each act comes after the act that it refers to, and acts in force come before those
 //! that await votes. A truncated list therefore contains the passed motions first.
 
-use super::act::{ActKey, AnyAct, kind, shortened, vote_key};
+use super::act::{ActKey, AnyAct, kind, truncate_to_key, vote_key};
 use super::decision::Motion;
-use super::{Act, Federation, founding, seat_keys};
+use super::{Act, Federation, founding_subject, seat_keys};
 use crate::id::{Digest, MotionId, hash};
 
 impl Federation {
@@ -18,12 +18,12 @@ impl Federation {
     pub fn acts_named(&self, wanted: impl Fn(&ActKey) -> bool) -> Vec<Act> {
         let Some(first) = &self.first else { return Vec::new() };
         let mut acts = Vec::new();
-        let is_wanted = |id: &[u8; 32]| wanted(&shortened(id));
+        let is_wanted = |id: &[u8; 32]| wanted(&truncate_to_key(id));
         if is_wanted(first.id().as_bytes()) {
             acts.push(Act::Charter(first.clone()));
         }
 
-        for (id, motion) in self.subjects(founding(first)) {
+        for (id, motion) in self.vote_subjects(founding_subject(first)) {
             if let Some(motion) = motion
                 && is_wanted(motion.id().as_bytes())
             {
@@ -50,12 +50,12 @@ impl Federation {
         let first_decision = acts.iter().position(is_decision).unwrap_or(acts.len());
         let decisions = acts.split_off(first_decision);
 
-        (seats.cloned().map(AnyAct::RecoveredSeat))
-            .chain(acts.into_iter().map(AnyAct::Plain))
-            .chain(closings.cloned().map(AnyAct::Closing))
-            .chain(decisions.into_iter().map(AnyAct::Plain))
-            .map(|act| self.encode(&act))
-            .collect()
+        let seats = seats.cloned().map(AnyAct::RecoveredSeat);
+        let charter_acts = acts.into_iter().map(AnyAct::Plain);
+        let closings = closings.cloned().map(AnyAct::Closing);
+        let decisions = decisions.into_iter().map(AnyAct::Plain);
+        let in_order = seats.chain(charter_acts).chain(closings).chain(decisions);
+        in_order.map(|act| self.encode(&act)).collect()
     }
 
     pub(super) fn encode(&self, act: &AnyAct) -> Vec<u8> {
@@ -72,11 +72,16 @@ impl Federation {
     /// Returns every subject of a vote, with its motion if it has one: the first charter, then
     /// those with an effect, then the pending ones. A flood of pending motions therefore cannot
     /// push passed ones out of a truncated list.
-    fn subjects(&self, founding: MotionId) -> impl Iterator<Item = (MotionId, Option<&Motion>)> {
+    fn vote_subjects(
+        &self,
+        founding: MotionId,
+    ) -> impl Iterator<Item = (MotionId, Option<&Motion>)> {
         // Amendments come first and in order, because other motions refer to their charters.
         let amendments = self.amendments.iter().filter_map(|id| self.motions.get(id));
-        let rest = self.motions.values().filter(|motion| !self.amendments.contains(&motion.id()));
-        let (passed, waiting): (Vec<_>, Vec<_>) = rest.partition(|motion| self.has_passed(motion));
+        let decisions =
+            self.motions.values().filter(|motion| !self.amendments.contains(&motion.id()));
+        let (passed, waiting): (Vec<_>, Vec<_>) =
+            decisions.partition(|motion| self.has_passed(motion));
 
         // Votes without a motion are resignations.
         let is_resignation = move |id: &MotionId| *id != founding && !self.motions.contains_key(id);
@@ -91,10 +96,10 @@ impl Federation {
     /// Returns the keys of all acts, in the order of [`Self::acts`].
     pub fn keys(&self) -> Vec<ActKey> {
         let Some(first) = &self.first else { return Vec::new() };
-        let mut keys = vec![shortened(first.id().as_bytes())];
-        for (id, motion) in self.subjects(founding(first)) {
+        let mut keys = vec![truncate_to_key(first.id().as_bytes())];
+        for (id, motion) in self.vote_subjects(founding_subject(first)) {
             if motion.is_some() {
-                keys.push(shortened(id.as_bytes()));
+                keys.push(truncate_to_key(id.as_bytes()));
             }
             let ballot = self.votes.get(&id).into_iter().flatten();
             keys.extend(ballot.map(|((voter, is_for), _)| vote_key(&id, voter, *is_for)));

@@ -6,13 +6,13 @@
 
 use core::cmp::Reverse;
 use core::time::Duration;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use super::act::AnyAct;
 use super::decision::{Decision, Motion};
 use super::flaw::RuleFlaw;
-use super::prevailing::outranks;
-use super::{Act, Federation, Progress, proposed};
+use super::prevailing::compare_effect;
+use super::{AGAINST, Federation, Progress, proposed_charter};
 use crate::id::{AgencyId, MotionId};
 use crate::key::PublicKey;
 use crate::limits::{ADMISSIONS_PER_SEAT_MAX, FAILED_MOTION_BYTES_MAX, MOTIONS_PER_SEAT_MAX};
@@ -71,74 +71,88 @@ impl Federation {
 
     pub(super) fn compute_outcomes(&self) -> Outcomes {
         // The motions in force are grouped by agency. Amendments concern none.
-        let mut decided: BTreeMap<Option<AgencyId>, Vec<&Motion>> = BTreeMap::new();
+        let mut in_force_by_agency: BTreeMap<Option<AgencyId>, Vec<&Motion>> = BTreeMap::new();
         for motion in self.motions.values().filter(|motion| self.is_in_force(motion)) {
-            decided.entry(motion.statement().decision.agency()).or_default().push(motion);
+            in_force_by_agency
+                .entry(motion.statement().decision.agency())
+                .or_default()
+                .push(motion);
         }
 
-        let judge = |motion: &Motion| {
-            let others = decided.get(&motion.statement().decision.agency());
-            let others = others.map_or(&[][..], Vec::as_slice);
-            if self.is_in_force(motion) || self.amendments.contains(&motion.id()) {
-                return self.judge_passed(motion, others);
-            }
-            let outcome = self.judge_unpassed(motion, others);
-            (outcome, if outcome == Outcome::Open { Progress::Open } else { Progress::Refused })
-        };
-        self.motions.iter().map(|(id, motion)| (*id, judge(motion))).collect()
+        let mut outcomes = Outcomes::new();
+        for (id, motion) in &self.motions {
+            let about_same_agency = in_force_by_agency.get(&motion.statement().decision.agency());
+            outcomes
+                .insert(*id, self.judge(motion, about_same_agency.map_or_default(Vec::as_slice)));
+        }
+        outcomes
     }
 
-    fn judge_passed(&self, motion: &Motion, others: &[&Motion]) -> (Outcome, Progress) {
+    /// Returns a motion's outcome, given the motions in force about the same agency.
+    fn judge(&self, motion: &Motion, in_force: &[&Motion]) -> (Outcome, Progress) {
+        if self.is_in_force(motion) || self.amendments.contains(&motion.id()) {
+            return self.judge_passed(motion, in_force);
+        }
+        let outcome = self.judge_unpassed(motion, in_force);
+        (outcome, if outcome == Outcome::Open { Progress::Open } else { Progress::Refused })
+    }
+
+    fn judge_passed(&self, motion: &Motion, in_force: &[&Motion]) -> (Outcome, Progress) {
         if self.breaks(RuleFlaw::ShowsVoteCount) {
             return (Outcome::Passed, Progress::Passed);
         }
 
-        let winners = others.iter().filter(|other| outranks(other, motion).is_gt());
-        let first = winners.map(|other| other.statement().issued_at).min();
-        match first {
+        let overriding = in_force.iter().filter(|other| compare_effect(other, motion).is_gt());
+        let first_overriding_at = overriding.map(|other| other.statement().issued_at).min();
+        match first_overriding_at {
             None => (Outcome::Passed, Progress::Passed),
             // It lost to a concurrent motion, and may never have had an effect.
-            Some(moved) if moved < self.passed_at(motion) => {
+            Some(proposed_at) if proposed_at < self.passed_at(motion) => {
                 (Outcome::Superseded, Progress::Refused)
             }
             Some(_) => (Outcome::Superseded, Progress::Passed),
         }
     }
 
-    fn judge_unpassed(&self, motion: &Motion, others: &[&Motion]) -> Outcome {
-        let statement = motion.statement();
-        let is_stale = self.charter().is_some_and(|charter| charter.id() != statement.charter)
-            && !self.breaks(RuleFlaw::NeverExpires);
+    fn judge_unpassed(&self, motion: &Motion, in_force: &[&Motion]) -> Outcome {
+        let is_opposed_by_mover = self.signed_at(motion, motion.mover(), AGAINST).is_some();
+        let is_council_replaced =
+            self.charter().is_some_and(|charter| charter.id() != motion.statement().charter)
+                && !self.breaks(RuleFlaw::NeverExpires);
+        let is_outdated_amendment = is_council_replaced && proposed_charter(motion).is_some();
 
-        // A card that was proposed before its agency was expelled must not readmit it.
-        let is_overtaken = |other: &Motion| {
-            motion.admitted().is_some()
-                && matches!(
-                    other.statement().decision,
-                    Decision::Suspend { .. } | Decision::Revoke { .. }
-                )
-                && self.passed_at(other) > statement.issued_at
-        };
-
-        // A motion may repeat a decision that has been superseded, as when an agency takes its name back.
-        let prevails = |other: &Motion| others.iter().all(|rival| outranks(rival, other).is_le());
-        let is_settled = |other: &&Motion| {
-            let rank = outranks(other, motion);
-            rank.is_gt() || (rank.is_eq() && prevails(other)) || is_overtaken(other)
-        };
-
-        let is_opposed_by_mover = self.signed_at(motion, motion.mover(), false).is_some();
         if is_opposed_by_mover && !self.breaks(RuleFlaw::IgnoresWithdrawals) {
             Outcome::Withdrawn
         } else if self.is_voted_down(motion) {
             Outcome::Rejected
-        } else if others.iter().any(is_settled) || (is_stale && proposed(motion).is_some()) {
+        } else if is_outdated_amendment
+            || in_force.iter().any(|other| self.settles(other, motion, in_force))
+        {
             Outcome::Superseded
-        } else if is_stale {
+        } else if is_council_replaced {
             Outcome::Expired
         } else {
             Outcome::Open
         }
+    }
+
+    /// Returns whether the decision `passed`, which is among those in force, makes a motion pointless.
+    fn settles(&self, passed: &Motion, motion: &Motion, in_force: &[&Motion]) -> bool {
+        let order = compare_effect(passed, motion);
+        // A motion may repeat a decision that has been superseded, as when an agency takes its name back.
+        let still_prevails = || in_force.iter().all(|rival| compare_effect(rival, passed).is_le());
+        if order.is_gt() || (order.is_eq() && still_prevails()) {
+            return true;
+        }
+
+        // A card that was proposed before its agency was expelled must not readmit it.
+        let is_expulsion = matches!(
+            passed.statement().decision,
+            Decision::Suspend { .. } | Decision::Revoke { .. }
+        );
+        is_expulsion
+            && motion.admitted().is_some()
+            && self.passed_at(passed) > motion.statement().issued_at
     }
 
     /// Returns the time to state in a new motion about an agency: `now`, or just after the last
@@ -164,61 +178,67 @@ impl Federation {
 
         let council = self.charter()?;
         let competes = |motion: &&Motion| {
-            let Some(next) = proposed(motion) else { return false };
-            let seat = self.seat_of(council, key).or_else(|| self.seat_of(next, key));
-            motion.statement().charter == council.id()
-                && Some(motion.id()) != meant
-                && seat.is_some_and(|seat| self.is_for(motion, seat))
-                && !self.cannot_pass(motion)
+            let Some(next) = proposed_charter(motion) else { return false };
+            if motion.statement().charter != council.id() || Some(motion.id()) == meant {
+                return false;
+            }
+            let own_seat = self.seat_of(council, key).or_else(|| self.seat_of(next, key));
+            let is_supported = own_seat.is_some_and(|seat| self.is_for(motion, seat));
+            is_supported && !self.cannot_pass(motion)
         };
         self.motions.values().find(competes).map(Motion::id)
     }
 
     /// Drops the new open motions beyond their mover's limit, and its oldest failed ones.
-    pub(super) fn drop_surplus(&mut self, new: &[AnyAct]) {
-        let is_open = |motion: &Motion| {
-            self.outcome(&motion.id()) == Some(Outcome::Open)
-                || (self.breaks(RuleFlaw::CountsClosed) && !self.has_passed(motion))
-        };
-
-        let mut open: BTreeMap<_, usize> = BTreeMap::new();
-        for motion in self.motions.values().filter(|motion| is_open(motion)) {
-            *open.entry(allowance(motion)).or_default() += 1;
-        }
-
-        let mut dropped = BTreeSet::new();
-        // The last to arrive are dropped first.
-        for act in new.iter().rev() {
-            let (AnyAct::Plain(Act::Motion(motion)) | AnyAct::ByRecoveredKey(Act::Motion(motion))) =
-                act
-            else {
-                continue;
-            };
-            let Some(count) = open.get_mut(&allowance(motion)) else { continue };
-            let (_, open_max) = allowance(motion);
-            if *count > open_max && is_open(motion) {
-                *count -= 1;
-                dropped.insert(motion.id());
-            }
-        }
-
-        // Each mover's newest failed motions are kept, up to a limit in bytes.
-        let mut failed: Vec<&Motion> = self.motions.values().collect();
-        failed.retain(|motion| !is_open(motion) && !self.has_passed(motion));
-        failed.sort_by_key(|motion| Reverse(motion.statement().issued_at));
-        let mut bytes_by_mover: BTreeMap<_, usize> = BTreeMap::new();
-        for motion in failed {
-            let bytes = bytes_by_mover.entry(motion.mover().as_bytes()).or_default();
-            *bytes += motion.bytes().len();
-            if *bytes > FAILED_MOTION_BYTES_MAX {
-                dropped.insert(motion.id());
-            }
-        }
-
-        for id in &dropped {
+    pub(super) fn drop_surplus_motions(&mut self, new_acts: &[AnyAct]) {
+        let surplus = [self.surplus_open_motions(new_acts), self.surplus_failed_motions()].concat();
+        for id in &surplus {
             self.motions.remove(id);
             self.votes.remove(id);
             self.outcomes.remove(id);
         }
+    }
+
+    fn counts_as_open(&self, motion: &Motion) -> bool {
+        self.outcome(&motion.id()) == Some(Outcome::Open)
+            || (self.breaks(RuleFlaw::CountsClosed) && !self.has_passed(motion))
+    }
+
+    /// Returns the new open motions beyond their mover's limit.
+    fn surplus_open_motions(&self, new_acts: &[AnyAct]) -> Vec<MotionId> {
+        let mut open_counts: BTreeMap<_, usize> = BTreeMap::new();
+        for motion in self.motions.values().filter(|motion| self.counts_as_open(motion)) {
+            *open_counts.entry(allowance(motion)).or_default() += 1;
+        }
+
+        let mut surplus = Vec::new();
+        // The last to arrive are dropped first.
+        for motion in new_acts.iter().rev().filter_map(AnyAct::as_motion) {
+            let Some(open_count) = open_counts.get_mut(&allowance(motion)) else { continue };
+            let (_mover, open_max) = allowance(motion);
+            if *open_count > open_max && self.counts_as_open(motion) {
+                *open_count -= 1;
+                surplus.push(motion.id());
+            }
+        }
+        surplus
+    }
+
+    /// Returns each mover's oldest failed motions, beyond a limit in bytes.
+    fn surplus_failed_motions(&self) -> Vec<MotionId> {
+        let mut failed: Vec<&Motion> = self.motions.values().collect();
+        failed.retain(|motion| !self.counts_as_open(motion) && !self.has_passed(motion));
+        failed.sort_by_key(|motion| Reverse(motion.statement().issued_at));
+
+        let mut surplus = Vec::new();
+        let mut bytes_by_mover: BTreeMap<_, usize> = BTreeMap::new();
+        for motion in failed {
+            let mover_bytes = bytes_by_mover.entry(motion.mover().as_bytes()).or_default();
+            *mover_bytes += motion.bytes().len();
+            if *mover_bytes > FAILED_MOTION_BYTES_MAX {
+                surplus.push(motion.id());
+            }
+        }
+        surplus
     }
 }

@@ -102,10 +102,10 @@ impl<'a> Prevailing<'a> {
                 self.end(*generation, severity(*disposition), motion);
             }
             Decision::Quota { generation, serial, records_max, .. } => {
-                let serial = *serial;
-                let records_max = *records_max;
+                // A quota applies only to the membership for which it was decided.
                 if *generation == self.generation {
-                    let quota = Quota { serial, records_max, motion: motion.id() };
+                    let quota =
+                        Quota { serial: *serial, records_max: *records_max, motion: motion.id() };
                     self.quota = self.quota.max(Some(quota));
                 }
             }
@@ -134,14 +134,15 @@ impl<'a> Prevailing<'a> {
     /// Returns the agency's current or former membership, or `None` if it was never admitted.
     /// `records_max` is the default quota.
     pub(super) fn member(&self, records_max: u64) -> Option<Member> {
-        let decided = self.ending.map_or(Standing::Member, |(_, motion)| standing(motion));
+        let ending = self.ending.map(|(_, motion)| motion);
+        let decided_standing = ending.map_or(Standing::Member, standing_after);
         // A revocation outranks a resignation, so that someone who finds a dissolved agency's keys
         // cannot undo the council's decision about its records.
-        let (standing, by) = match (decided, self.has_resigned) {
-            (Standing::Member | Standing::Suspended, true) => (Standing::Resigned, None),
-            (decided, _) => {
-                (decided, self.ending.map(|(_, motion)| motion.id()).or(self.admission))
-            }
+        let may_resign = matches!(decided_standing, Standing::Member | Standing::Suspended);
+        let (standing, by) = if self.has_resigned && may_resign {
+            (Standing::Resigned, None)
+        } else {
+            (decided_standing, ending.map(Motion::id).or(self.admission))
         };
         Some(Member {
             card: self.card?.clone(),
@@ -153,7 +154,7 @@ impl<'a> Prevailing<'a> {
     }
 }
 
-fn standing(ending: &Motion) -> Standing {
+fn standing_after(ending: &Motion) -> Standing {
     let decision = ending.statement().decision.clone();
     let Decision::Revoke { disposition, last_head, successor, .. } = decision else {
         return Standing::Suspended;
@@ -182,7 +183,7 @@ pub(super) const fn ending(decision: &Decision) -> Option<(u32, Severity)> {
 
 /// Compares two decisions about one agency. The result is `Greater` if `one` takes away the effect
 /// of `other`, and `Equal` if they have the same effect.
-pub(super) fn outranks(one: &Motion, other: &Motion) -> Ordering {
+pub(super) fn compare_effect(one: &Motion, other: &Motion) -> Ordering {
     use Decision::{Admit, Quota, Revoke, Suspend};
 
     match (&one.statement().decision, &other.statement().decision) {
@@ -214,9 +215,11 @@ pub(super) fn outranks(one: &Motion, other: &Motion) -> Ordering {
         ) if generation == other_generation => {
             (serial, records_max).cmp(&(other_serial, other_max))
         }
+        // Between different revocations of equal severity, the motion's id decides.
         (ours @ Revoke { .. }, theirs) if ending(ours) == ending(theirs) && ours != theirs => {
             one.id().cmp(&other.id())
         }
+        // Of two expulsions, the later generation wins, and then the harsher one.
         (ours, theirs) => match (ending(ours), ending(theirs)) {
             (Some(our_ending), Some(their_ending)) => our_ending.cmp(&their_ending),
             _ => Ordering::Less,

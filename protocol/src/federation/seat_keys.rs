@@ -11,7 +11,7 @@ use super::act::{AnyAct, key_of, kind};
 use super::card::Card;
 use super::charter::{Charter, Seat};
 use super::flaw::RuleFlaw;
-use super::{Act, ActKey, ActOutcome, Federation, proposed};
+use super::{Act, ActKey, ActOutcome, Federation, proposed_charter};
 use crate::agency::{Agency, Change};
 use crate::key::PublicKey;
 use crate::limits::RESTATEMENTS_MAX;
@@ -32,21 +32,28 @@ pub(super) fn act_key(card: &Card) -> ActKey {
     key_of(kind::RECOVERED_SEAT, &[card.id().as_bytes().as_slice(), key.as_bytes(), &at].concat())
 }
 
+/// Orders an agency's cards by their last recovery, and then by their own time.
+fn recency(card: &Card) -> (Option<Timestamp>, Timestamp) {
+    (card.agency().recovered_at(), card.statement().issued_at)
+}
+
 impl Federation {
     /// Returns whether a card gives a seat a new key, after a recovery that is later than the first
     /// charter with the seat's key.
     fn replaces(&self, card: &Card, seat: &Seat) -> bool {
-        let is_recovered_since_seated = || {
-            let seated_by = self.chain.iter().find(|charter| charter.seat(&seat.key).is_some());
-            seated_by.is_some_and(|charter| {
-                card.agency().recovered_at() > Some(charter.statement().issued_at)
-            })
-        };
+        let is_for_seat = card.id() == seat.agency && card.statement().federation == self.id;
+        if !is_for_seat || card.statement().council_key == seat.key {
+            return false;
+        }
+        if self.breaks(RuleFlaw::SkipsRecovery) {
+            return true;
+        }
 
-        card.id() == seat.agency
-            && card.statement().federation == self.id
-            && card.statement().council_key != seat.key
-            && (self.breaks(RuleFlaw::SkipsRecovery) || is_recovered_since_seated())
+        // Only a recovery after the key got its seat shows that the key may be lost.
+        let first_with_key = self.chain.iter().find(|charter| charter.seat(&seat.key).is_some());
+        first_with_key.is_some_and(|charter| {
+            card.agency().recovered_at() > Some(charter.statement().issued_at)
+        })
     }
 
     /// Returns the keys that vote for a seat, the newest last.
@@ -67,14 +74,18 @@ impl Federation {
     /// agency has been recovered since it last named the key. `history` is the agency's key history.
     #[doc(hidden)]
     pub fn has_lost_key(&self, seat: &Seat, history: Option<&Agency>) -> bool {
-        let listed = self.member(&seat.agency).map(|member| &member.card);
-        let cards = self.recovered.iter().filter(|card| card.id() == seat.agency).chain(listed);
-        let newest =
-            cards.max_by_key(|card| (card.agency().recovered_at(), card.statement().issued_at));
-        newest.is_some_and(|card| {
-            history.and_then(Agency::recovered_at) > card.agency().recovered_at()
-                || self.keys_of(seat).all(|key| *key != card.statement().council_key)
-        })
+        let member_card = self.member(&seat.agency).map(|member| &member.card);
+        let recovery_cards = self.recovered.iter().filter(|card| card.id() == seat.agency);
+        let Some(newest_card) = recovery_cards.chain(member_card).max_by_key(|card| recency(card))
+        else {
+            return false;
+        };
+
+        let is_recovered_since =
+            history.and_then(Agency::recovered_at) > newest_card.agency().recovered_at();
+        let seat_has_card_key =
+            self.keys_of(seat).any(|key| *key == newest_card.statement().council_key);
+        is_recovered_since || !seat_has_card_key
     }
 
     /// Returns the encoded act that gives a recovered agency its seat back, if the card can.
@@ -107,25 +118,27 @@ impl Federation {
         }
 
         self.recovered.push(card);
-        self.recovered
-            .sort_by_key(|card| (card.agency().recovered_at(), card.statement().issued_at));
+        self.recovered.sort_by_key(recency);
         self.follow_charters();
         ActOutcome::New
     }
 
     /// Returns whether an accepted act is signed by a key that its charters do not list.
     pub(super) fn is_by_recovered_key(&self, act: &Act) -> bool {
-        let lacks = |council: Option<&Charter>, key| {
-            council.is_none_or(|charter| charter.seat(key).is_none())
+        if self.recovered.is_empty() {
+            return false;
+        }
+        let is_listed_in = |charter: Option<&Charter>, key| {
+            charter.is_some_and(|charter| charter.seat(key).is_some())
         };
-        !self.recovered.is_empty()
-            && match act {
-                Act::Charter(_) => false,
-                Act::Motion(motion) => lacks(self.council_of(motion), motion.mover()),
-                Act::Vote(vote) => self.motions.get(&vote.motion()).is_some_and(|motion| {
-                    lacks(self.council_of(motion), vote.voter())
-                        && lacks(proposed(motion), vote.voter())
-                }),
+        match act {
+            Act::Charter(_) => false,
+            Act::Motion(motion) => !is_listed_in(self.council_of(motion), motion.mover()),
+            Act::Vote(vote) => {
+                let Some(motion) = self.motions.get(&vote.motion()) else { return false };
+                !is_listed_in(self.council_of(motion), vote.voter())
+                    && !is_listed_in(proposed_charter(motion), vote.voter())
             }
+        }
     }
 }

@@ -11,8 +11,8 @@ use super::charter::CharterStatement;
 use super::decision::{Decision, Motion};
 use super::flaw::RuleFlaw;
 use super::keeping::RENEWAL;
-use super::prevailing::outranks;
-use super::{Federation, Outcome, Standing, proposed};
+use super::prevailing::compare_effect;
+use super::{AGAINST, FOR, Federation, Outcome, Standing, proposed_charter};
 use crate::id::{AgencyId, MotionId};
 use crate::key::PublicKey;
 
@@ -50,9 +50,10 @@ impl Federation {
 
         // Only an amendment concerns no agency.
         let Some(agency) = motion.statement().decision.agency() else {
-            let opposed = self.has_voted(key, motion, false).then_some(Objection::Opposed);
-            let competing = self.competing_amendment(key, Some(motion.id()));
-            return competing.map(Objection::Competing).or(opposed);
+            if let Some(competing) = self.competing_amendment(key, Some(motion.id())) {
+                return Some(Objection::Competing(competing));
+            }
+            return self.has_voted(key, motion, AGAINST).then_some(Objection::Opposed);
         };
 
         if self.does_more_than_rename(motion) && !self.breaks(RuleFlaw::CardPardons) {
@@ -62,18 +63,21 @@ impl Federation {
             return None;
         }
 
+        // An older decision must never take away the effect of a newer one that this seat stands by.
         let mut binding = self.motions_about(agency).filter(|other| self.is_bound_by(key, other));
-        binding
-            .find(|other| self.reverses(other, motion) || self.reverses(motion, other))
-            .map(|other| Objection::OutOfOrder(other.id()))
+        let conflicting =
+            binding.find(|other| self.reverses(other, motion) || self.reverses(motion, other))?;
+        Some(Objection::OutOfOrder(conflicting.id()))
     }
 
     /// Returns the open motion for the same decision that the seat of `key` can vote for. Of
     /// several, all seats choose the same.
     #[doc(hidden)]
     pub fn equal_motion(&self, key: &PublicKey, decision: &Decision) -> Option<&Motion> {
-        let equal =
-            self.motions.values().filter(|it| self.is_same(&it.statement().decision, decision));
+        let equal = self
+            .motions
+            .values()
+            .filter(|it| self.have_same_intent(&it.statement().decision, decision));
         equal.filter(|it| self.objection(key, it).is_none()).max_by_key(|it| it.id())
     }
 
@@ -86,18 +90,22 @@ impl Federation {
 
     /// Returns whether a motion is in force, or has the support of the seat of `key`.
     pub(super) fn is_bound_by(&self, key: &PublicKey, motion: &Motion) -> bool {
-        self.has_voted(key, motion, true) || self.is_in_force(motion)
+        self.has_voted(key, motion, FOR) || self.is_in_force(motion)
     }
 
     /// Returns whether the agency of `key` has cast this vote, with any key that it has had.
     pub(super) fn has_voted(&self, key: &PublicKey, motion: &Motion, is_for: bool) -> bool {
-        let mut councils = self.chain.iter().rev().chain(proposed(motion));
+        let mut councils = self.chain.iter().rev().chain(proposed_charter(motion));
         let own = councils.find_map(|council| self.seat_of(council, key)).map(|seat| seat.agency);
-        (self.council_of(motion).into_iter().chain(proposed(motion)))
+        (self.council_of(motion).into_iter().chain(proposed_charter(motion)))
             .flat_map(|council| &council.statement().seats)
             .filter(|seat| Some(seat.agency) == own)
             .flat_map(|seat| self.keys_of(seat))
             .any(|key| self.signed_at(motion, key, is_for).is_some())
+    }
+
+    pub(super) fn has_voted_either_way(&self, key: &PublicKey, motion: &Motion) -> bool {
+        self.has_voted(key, motion, FOR) || self.has_voted(key, motion, AGAINST)
     }
 
     /// Returns whether `old` was proposed before `new`, and would take its effect away.
@@ -110,16 +118,22 @@ impl Federation {
             return false;
         }
         match (&old.statement().decision, &new.statement().decision) {
-            (one, other) if self.is_same(one, other) => false,
+            (old_decision, new_decision) if self.have_same_intent(old_decision, new_decision) => {
+                false
+            }
             // A revocation goes further than a suspension. A readmission begins a new membership,
             // with its own card and quota.
             (Revoke { .. }, Suspend { .. }) | (Admit { .. }, Quota { .. }) => false,
-            (Admit { generation, .. }, Admit { generation: of, .. }) if generation != of => false,
+            (Admit { generation, .. }, Admit { generation: new_generation, .. })
+                if generation != new_generation =>
+            {
+                false
+            }
             (
                 Suspend { generation, .. } | Revoke { generation, .. },
-                Admit { generation: of, .. },
-            ) => generation >= of && !self.is_new_card(new),
-            _ => outranks(old, new).is_gt(),
+                Admit { generation: new_generation, .. },
+            ) => generation >= new_generation && !self.is_new_card(new),
+            _ => compare_effect(old, new).is_gt(),
         }
     }
 
@@ -139,15 +153,18 @@ impl Federation {
         let Decision::Admit { card, generation } = &motion.statement().decision else {
             return false;
         };
+        let Some(member) = self.member(&card.id()) else { return false };
+        let begins_generation = *generation > member.generation;
+        let changes_details = !member.card.has_same_entry(card);
+
+        // A new generation lifts sanctions and resets the quota.
         let default_quota = self.charter().map(|charter| charter.statement().records_max);
-        self.member(&card.id()).is_some_and(|member| {
-            let has_effect = match member.standing {
-                Standing::Member => Some(member.records_max) != default_quota,
-                Standing::Suspended | Standing::Revoked { .. } => true,
-                Standing::Resigned => false,
-            };
-            has_effect && *generation > member.generation && !member.card.has_same_entry(card)
-        })
+        let has_something_to_reset = match member.standing {
+            Standing::Member => Some(member.records_max) != default_quota,
+            Standing::Suspended | Standing::Revoked { .. } => true,
+            Standing::Resigned => false,
+        };
+        begins_generation && changes_details && has_something_to_reset
     }
 
     /// Returns whether a motion only replaces the card of an agency that is already admitted.
@@ -156,17 +173,20 @@ impl Federation {
         let Decision::Admit { card, generation } = &motion.statement().decision else {
             return false;
         };
-        let is_earlier = |other: &Motion| {
-            other.admitted().is_some_and(|other_card| !other_card.has_same_details(card))
-                && other.statement().decision.standing_generation() == Some(*generation)
-                && other.statement().issued_at < motion.statement().issued_at
-                && self.is_in_force(other)
+        let is_earlier_admission = |other: &Motion| {
+            let has_other_details =
+                other.admitted().is_some_and(|other_card| !other_card.has_same_details(card));
+            let is_same_generation =
+                other.statement().decision.standing_generation() == Some(*generation);
+            let is_earlier = other.statement().issued_at < motion.statement().issued_at;
+            has_other_details && is_same_generation && is_earlier && self.is_in_force(other)
         };
-        *generation == 0 || self.motions_about(card.id()).any(is_earlier)
+        // Generation 0 is that of the founders, whose first cards are in the charter.
+        *generation == 0 || self.motions_about(card.id()).any(is_earlier_admission)
     }
 
     /// Returns whether two seats that propose these decisions want the same thing.
-    fn is_same(&self, one: &Decision, other: &Decision) -> bool {
+    fn have_same_intent(&self, one: &Decision, other: &Decision) -> bool {
         use Decision::{Admit, Amend, Quota, Revoke};
         if one.agency() != other.agency()
             || one.standing_generation() != other.standing_generation()
@@ -174,19 +194,23 @@ impl Federation {
             return false;
         }
         match (one, other) {
-            (Admit { card, .. }, Admit { card: theirs, .. }) => card.has_same_details(theirs),
+            (Admit { card, .. }, Admit { card: other_card, .. }) => {
+                card.has_same_details(other_card)
+            }
             // The head is brought up to date once the records are kept.
             (
                 Revoke { agency, disposition, successor, .. },
-                Revoke { disposition: theirs, successor: heir, .. },
-            ) if self.pinned(agency).is_none() => disposition == theirs && successor == heir,
+                Revoke { disposition: other_disposition, successor: other_successor, .. },
+            ) if self.pinned(agency).is_none() => {
+                disposition == other_disposition && successor == other_successor
+            }
             (
                 Quota { generation, records_max, .. },
-                Quota { generation: of, records_max: theirs, .. },
-            ) => generation == of && records_max == theirs,
+                Quota { generation: other_generation, records_max: other_max, .. },
+            ) => generation == other_generation && records_max == other_max,
             (Amend(ours), Amend(theirs)) => {
                 self.has_lasting_rules(ours) == self.has_lasting_rules(theirs)
-                    && terms(ours.statement()) == terms(theirs.statement())
+                    && chosen_terms(ours.statement()) == chosen_terms(theirs.statement())
             }
             _ => one == other,
         }
@@ -194,15 +218,15 @@ impl Federation {
 }
 
 /// Returns the parts of a charter that its proposer chooses.
-fn terms(charter: &CharterStatement) -> CharterStatement {
+fn chosen_terms(charter: &CharterStatement) -> CharterStatement {
     let mut seats = charter.seats.clone();
     seats.sort_by_key(|seat| seat.agency);
-    let never = crate::time::Timestamp::default();
+    let no_time = crate::time::Timestamp::default();
     CharterStatement {
         seats,
         carried: Vec::new(),
-        review_by: never,
-        issued_at: never,
+        review_by: no_time,
+        issued_at: no_time,
         ..charter.clone()
     }
 }

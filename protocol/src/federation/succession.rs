@@ -15,7 +15,7 @@ use super::charter::{Charter, Seat};
 use super::decision::{Decision, DecisionError, Motion};
 use super::flaw::RuleFlaw;
 use super::prevailing::Prevailing;
-use super::{ActKey, ActOutcome, Federation, proposed};
+use super::{ActKey, ActOutcome, FOR, Federation, proposed_charter};
 use crate::codec;
 use crate::cose::{self, Domain};
 use crate::id::{CharterId, FederationId, MotionId};
@@ -76,19 +76,20 @@ impl Federation {
         self.closings.get(&(charter.id(), *key.as_bytes())).map_or(&[], Vec::as_slice)
     }
 
-    /// Returns the seats of `council` that have no such closing for `new`, or none if enough have.
+    /// Returns the seats of `council` that have no such closing for `successor`, or none if enough have.
     fn missing_closings<'a>(
         &self,
         council: &'a Charter,
-        new: &Charter,
-        counts: impl Fn(&Closing) -> bool,
+        successor: &Charter,
+        is_counted: impl Fn(&Closing) -> bool,
     ) -> Vec<&'a Seat> {
-        let terms = council.statement();
+        let statement = council.statement();
         let is_missing = |seat: &&Seat| {
-            !self.keys_of(seat).flat_map(|key| self.closings_by(new, key)).any(&counts)
+            !self.keys_of(seat).flat_map(|key| self.closings_by(successor, key)).any(&is_counted)
         };
-        let missing: Vec<&Seat> = terms.seats.iter().filter(is_missing).collect();
-        let is_enough = terms.seats.len() - missing.len() >= usize::from(terms.thresholds.amend);
+        let missing: Vec<&Seat> = statement.seats.iter().filter(is_missing).collect();
+        let closed_count = statement.seats.len() - missing.len();
+        let is_enough = closed_count >= usize::from(statement.thresholds.amend);
         if is_enough { Vec::new() } else { missing }
     }
 
@@ -100,11 +101,14 @@ impl Federation {
             return ActOutcome::Deferred;
         }
 
-        let held = self.closings.entry((closing.charter, *closing.signer.as_bytes())).or_default();
-        if held.len() >= RESTATEMENTS_MAX || held.iter().any(|stored| stored.key == closing.key) {
+        let signer_closings =
+            self.closings.entry((closing.charter, *closing.signer.as_bytes())).or_default();
+        if signer_closings.len() >= RESTATEMENTS_MAX
+            || signer_closings.iter().any(|stored| stored.key == closing.key)
+        {
             return ActOutcome::Known;
         }
-        held.push(closing);
+        signer_closings.push(closing);
         ActOutcome::New
     }
 
@@ -114,27 +118,34 @@ impl Federation {
             return false;
         }
 
-        let omits = |closing: &Closing| !closing.kept.contains(&motion.id());
-        let number = council.statement().number;
-        self.successions().filter(|[old, _]| old.statement().number >= number).any(|[old, new]| {
-            let is_closed = |charter| self.missing_closings(charter, new, omits).is_empty();
-            self.breaks(RuleFlaw::EndsUnlisted)
-                || (!self.is_approved_by(motion, new) && is_closed(old) && is_closed(new))
-        })
+        let omits_motion = |closing: &Closing| !closing.kept.contains(&motion.id());
+        let ends_motion = |[old, new]: [&Charter; 2]| {
+            // Enough seats of both councils must have closed without it, and the new one not approve it.
+            let has_closed_without =
+                |charter| self.missing_closings(charter, new, omits_motion).is_empty();
+            !self.is_approved_by(motion, new) && has_closed_without(old) && has_closed_without(new)
+        };
+
+        let council_number = council.statement().number;
+        let mut later_successions =
+            self.successions().filter(|[old, _]| old.statement().number >= council_number);
+        later_successions
+            .any(|succession| self.breaks(RuleFlaw::EndsUnlisted) || ends_motion(succession))
     }
 
     /// Returns the selected decisions that no charter lists. If there are too many, those that
     /// determine a membership come first.
-    fn unlisted(&self, is_selected: impl Fn(&Motion) -> bool) -> Vec<MotionId> {
+    fn unlisted_decisions(&self, is_selected: impl Fn(&Motion) -> bool) -> Vec<MotionId> {
         let prevailing: BTreeSet<MotionId> =
             self.prevailing().values().flat_map(Prevailing::decisions).collect();
 
         let mut motions: Vec<&Motion> = self.motions.values().collect();
         motions.retain(|motion| {
-            proposed(motion).is_none()
+            proposed_charter(motion).is_none()
                 && !self.carried.contains(&motion.id())
                 && is_selected(motion)
         });
+        // If there are too many, those that determine a membership come first, and then those in force.
         motions
             .sort_by_key(|motion| (!prevailing.contains(&motion.id()), !self.is_in_force(motion)));
         motions.into_iter().take(CARRIED_MAX).map(Motion::id).collect()
@@ -143,7 +154,7 @@ impl Federation {
     /// Returns the decisions that a new charter lists.
     #[doc(hidden)]
     pub fn to_carry(&self) -> Vec<MotionId> {
-        self.unlisted(|motion| self.is_in_force(motion))
+        self.unlisted_decisions(|motion| self.is_in_force(motion))
     }
 
     /// Signs the closing that a seat owes for the charter in force, as an encoded act.
@@ -156,13 +167,15 @@ impl Federation {
             return None;
         }
 
-        let kept = self.unlisted(|motion| {
+        let kept = self.unlisted_decisions(|motion| {
             // A first admission may have passed unseen, and a late one takes nothing away.
             let may_pass_late =
                 matches!(motion.statement().decision, Decision::Admit { generation: 1, .. })
                     || self.breaks(RuleFlaw::VouchesForUnpassed);
-            motion.statement().charter != new.id()
-                && (self.is_in_force(motion) || (may_pass_late && self.is_for(motion, seat)))
+            let is_from_earlier_council = motion.statement().charter != new.id();
+            let vouches_for_it =
+                || self.is_in_force(motion) || (may_pass_late && self.is_for(motion, seat));
+            is_from_earlier_council && vouches_for_it()
         });
         Some(Closing::sign(key, &self.id, new.id(), &kept))
     }
@@ -171,48 +184,60 @@ impl Federation {
     /// the amendment left the council as it was, none are.
     #[doc(hidden)]
     pub fn awaited_closings(&self) -> Vec<&Seat> {
-        let mut awaited = Vec::new();
-        for [old, new] in self.successions().rev() {
-            let missing =
-                [old, new].map(|council| self.missing_closings(council, new, |_| true)).concat();
-            if missing.is_empty() {
-                break;
-            }
-            if awaited.is_empty() {
-                awaited = missing;
-            }
+        let missing_seats = |[old, new]: [_; 2]| {
+            [old, new].map(|council| self.missing_closings(council, new, |_| true)).concat()
+        };
+        let changes_council = |[old, new]: [&Charter; 2]| {
+            let (old, new) = (old.statement(), new.statement());
+            old.seats != new.seats || old.thresholds != new.thresholds
+        };
 
-            let before = old.statement();
-            let after = new.statement();
-            if before.seats != after.seats || before.thresholds != after.thresholds {
-                awaited.sort_by_key(|seat| seat.agency);
-                awaited.dedup_by_key(|seat| seat.agency);
-                return awaited;
-            }
+        // Closings matter only if one of the amendments since the last closed one changed the council.
+        let mut unclosed = self
+            .successions()
+            .rev()
+            .take_while(|succession| !missing_seats(*succession).is_empty());
+        if !unclosed.any(changes_council) {
+            return Vec::new();
         }
-        Vec::new()
+
+        let mut awaited = self.successions().next_back().map_or_default(missing_seats);
+        awaited.sort_by_key(|seat| seat.agency);
+        awaited.dedup_by_key(|seat| seat.agency);
+        awaited
     }
 
     /// Returns whether release 0.2.0 would put other decisions or charters in force.
     #[doc(hidden)]
     pub fn differs_from_earlier_rules(&self) -> bool {
-        self.motions.values().any(|motion| {
-            let mut chain =
-                self.chain.iter().skip_while(|charter| charter.id() != motion.statement().charter);
-            let Some(council) = chain.next() else { return false };
-            let seats = council.statement().seats.iter();
-            let votes = seats.filter(|seat| self.signed_at(motion, &seat.key, true).is_some());
-            let had_votes = council.seat(motion.mover()).is_some()
-                && votes.count() >= motion.statement().decision.threshold(council);
+        self.motions.values().any(|motion| self.is_judged_differently(motion))
+    }
 
-            if proposed(motion).is_some() {
-                return !had_votes && self.amendments.contains(&motion.id());
-            }
+    /// Returns whether release 0.2.0 would come to another conclusion about a motion.
+    fn is_judged_differently(&self, motion: &Motion) -> bool {
+        let mut from_council =
+            self.chain.iter().skip_while(|charter| charter.id() != motion.statement().charter);
+        let Some(council) = from_council.next() else { return false };
+        let passed_earlier = self.passes_with_listed_keys(motion, council);
+        if proposed_charter(motion).is_some() {
+            return !passed_earlier && self.amendments.contains(&motion.id());
+        }
+        if self.refused_by(&motion.statement().decision).is_some() {
+            return false;
+        }
 
-            let is_listed =
-                chain.next().is_none_or(|next| next.statement().carried.contains(&motion.id()));
-            self.refused_by(&motion.statement().decision).is_none()
-                && (had_votes && is_listed) != self.is_in_force(motion)
-        })
+        // Under the earlier rules, a decision lapses unless the next charter lists it.
+        let is_carried =
+            from_council.next().is_none_or(|next| next.statement().carried.contains(&motion.id()));
+        let was_in_force_earlier = passed_earlier && is_carried;
+        was_in_force_earlier != self.is_in_force(motion)
+    }
+
+    /// Returns whether a motion has its votes without recovered keys and without raised thresholds.
+    fn passes_with_listed_keys(&self, motion: &Motion, council: &Charter) -> bool {
+        let seats = council.statement().seats.iter();
+        let votes = seats.filter(|seat| self.signed_at(motion, &seat.key, FOR).is_some());
+        council.seat(motion.mover()).is_some()
+            && votes.count() >= motion.statement().decision.threshold(council)
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use super::charter::{Charter, Seat};
 use super::decision::{Decision, Motion, Vote};
 use super::flaw::{Flaw, RuleFlaw};
-use super::{Federation, Standing, founding, proposed};
+use super::{AGAINST, FOR, Federation, Standing, founding_subject, proposed_charter};
 use crate::id::MotionId;
 use crate::key::PublicKey;
 use crate::time::Timestamp;
@@ -50,7 +50,7 @@ impl Federation {
     pub(super) fn has_passed(&self, motion: &Motion) -> bool {
         self.council_of(motion).is_some_and(|council| {
             self.is_approved_by(motion, council)
-                && match proposed(motion) {
+                && match proposed_charter(motion) {
                     Some(next) => self.is_approved_by_next(motion, next),
                     None => !self.has_lapsed(motion, council),
                 }
@@ -63,6 +63,7 @@ impl Federation {
         let decision = &motion.statement().decision;
         let terms = council.statement();
         let is_grave = match decision {
+            // A readmission undoes an expulsion or replaces a member's card.
             Decision::Admit { card, generation } => {
                 *generation > 1 || self.founders().iter().any(|founder| founder.id() == card.id())
             }
@@ -73,15 +74,20 @@ impl Federation {
             Decision::Suspend { .. } | Decision::Revoke { .. } | Decision::Amend(_) => false,
         };
 
-        let applies = self.has_lasting_rules(council) && !self.breaks(RuleFlaw::WeakThreshold);
-        let votes_min = if is_grave && applies { terms.thresholds.revoke } else { 0 };
-        decision.threshold(council).max(votes_min.into())
+        let raises_grave_thresholds =
+            self.has_lasting_rules(council) && !self.breaks(RuleFlaw::WeakThreshold);
+        let usual_threshold = decision.threshold(council);
+        if is_grave && raises_grave_thresholds {
+            usual_threshold.max(terms.thresholds.revoke.into())
+        } else {
+            usual_threshold
+        }
     }
 
     /// Returns whether too few seats are left to pass a motion.
     pub(super) fn is_voted_down(&self, motion: &Motion) -> bool {
-        self.council_of(motion).into_iter().chain(proposed(motion)).any(|council| {
-            let against = self.seats_voting(motion, council, false).len();
+        self.council_of(motion).into_iter().chain(proposed_charter(motion)).any(|council| {
+            let against = self.seats_voting(motion, council, AGAINST).len();
             council.statement().seats.len() - against < self.needed(motion, council)
         })
     }
@@ -89,10 +95,10 @@ impl Federation {
     /// Returns whether a motion would still fail if the dishonest seats among its opponents changed
     /// their votes.
     pub(super) fn cannot_pass(&self, motion: &Motion) -> bool {
-        self.council_of(motion).into_iter().chain(proposed(motion)).any(|council| {
+        self.council_of(motion).into_iter().chain(proposed_charter(motion)).any(|council| {
             let doubted =
                 if self.breaks(RuleFlaw::TrustsOpponents) { 0 } else { council.dishonest_max() };
-            let against = self.seats_voting(motion, council, false).len().saturating_sub(doubted);
+            let against = self.seats_voting(motion, council, AGAINST).len().saturating_sub(doubted);
             council.statement().seats.len() - against < self.needed(motion, council)
         })
     }
@@ -100,7 +106,7 @@ impl Federation {
     /// Returns the time that the deciding vote on a passed motion states.
     pub(super) fn passed_at(&self, motion: &Motion) -> Timestamp {
         let deciding = self.council_of(motion).and_then(|council| {
-            let mut votes = self.seats_voting(motion, council, true);
+            let mut votes = self.seats_voting(motion, council, FOR);
             votes.sort_by_key(|(_, at)| *at);
             votes.get(self.needed(motion, council) - 1).map(|(_, at)| *at)
         });
@@ -131,8 +137,8 @@ impl Federation {
     }
 
     pub(super) fn is_for(&self, motion: &Motion, seat: &Seat) -> bool {
-        self.voted_at(motion, seat, true).is_some()
-            || (self.has(Flaw::CountAgainst) && self.voted_at(motion, seat, false).is_some())
+        self.voted_at(motion, seat, FOR).is_some()
+            || (self.has(Flaw::CountAgainst) && self.voted_at(motion, seat, AGAINST).is_some())
     }
 
     fn voted_at(&self, motion: &Motion, seat: &Seat, is_for: bool) -> Option<Timestamp> {
@@ -163,7 +169,8 @@ impl Federation {
     /// Returns the votes that founded the federation, each with its seat.
     pub fn founding_votes(&self) -> Vec<(&Seat, &Vote)> {
         let Some(first) = &self.first else { return Vec::new() };
-        let votes = self.votes.get(&founding(first)).into_iter().flat_map(|votes| votes.values());
+        let votes =
+            self.votes.get(&founding_subject(first)).into_iter().flat_map(|votes| votes.values());
         votes.filter_map(|vote| Some((first.seat(vote.voter())?, vote))).collect()
     }
 
@@ -174,11 +181,11 @@ impl Federation {
 
     fn state<'a>(&'a self, motion: &'a Motion) -> Option<MotionState<'a>> {
         let council = self.council_of(motion)?;
-        let next = proposed(motion);
+        let next = proposed_charter(motion);
         let decision = &motion.statement().decision;
         let needed = self.needed(motion, council);
-        let seats_for = self.seats_voting(motion, council, true);
-        let seats_against = self.seats_voting(motion, council, false);
+        let seats_for = self.seats_voting(motion, council, FOR);
+        let seats_against = self.seats_voting(motion, council, AGAINST);
         let (_, progress) = *self.outcomes.get(&motion.id())?;
         let awaited = match progress {
             Progress::Open => self.awaited(motion, core::iter::once(council).chain(next)),
@@ -192,7 +199,7 @@ impl Federation {
             needed,
             needed_of_next: next.map(|next| decision.threshold(next)),
             seats_for,
-            next_for: next.map_or_else(Vec::new, |next| self.seats_voting(motion, next, true)),
+            next_for: next.map_or_else(Vec::new, |next| self.seats_voting(motion, next, FOR)),
             seats_against,
             awaited,
         })
@@ -207,15 +214,15 @@ impl Federation {
     ) -> Vec<&'a Seat> {
         let mut awaited: Vec<&Seat> = Vec::new();
         for council in councils.filter(|council| !self.is_approved_by(motion, council)) {
-            let mut voted = self.seats_voting(motion, council, true);
-            voted.extend(self.seats_voting(motion, council, false));
-            let is_new = |seat: &&Seat| {
+            let mut voted = self.seats_voting(motion, council, FOR);
+            voted.extend(self.seats_voting(motion, council, AGAINST));
+            let is_awaited = |seat: &&Seat| {
                 let has_voted = voted.iter().any(|(voter, _)| voter.agency == seat.agency);
                 let member = self.member(&seat.agency);
                 let has_left = member.is_some_and(|member| member.standing == Standing::Resigned);
                 !has_voted && !has_left && awaited.iter().all(|other| other.agency != seat.agency)
             };
-            let silent: Vec<&Seat> = council.statement().seats.iter().filter(is_new).collect();
+            let silent: Vec<&Seat> = council.statement().seats.iter().filter(is_awaited).collect();
             awaited.extend(silent);
         }
         awaited
@@ -229,20 +236,14 @@ impl Federation {
         council: &'a Charter,
         in_favour: bool,
     ) -> Vec<(&'a Seat, Timestamp)> {
-        let cast = |seat: &Seat, is_for| self.voted_at(motion, seat, is_for);
-        let seats = council.statement().seats.iter();
-        seats
-            .filter_map(|seat| {
-                let voted_for_at = cast(seat, true);
-                let when = if in_favour {
-                    voted_for_at
-                } else if voted_for_at.is_some() {
-                    None
-                } else {
-                    cast(seat, false)
-                };
-                when.map(|when| (seat, when))
-            })
-            .collect()
+        let vote_time = |seat: &Seat| {
+            let voted_for_at = self.voted_at(motion, seat, FOR);
+            if in_favour {
+                return voted_for_at;
+            }
+            // A seat that has voted both ways counts as in favour.
+            if voted_for_at.is_some() { None } else { self.voted_at(motion, seat, AGAINST) }
+        };
+        council.statement().seats.iter().filter_map(|seat| Some((seat, vote_time(seat)?))).collect()
     }
 }

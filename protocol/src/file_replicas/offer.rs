@@ -63,14 +63,17 @@ impl Offer {
 
     /// Returns the canonical encoding.
     pub fn encode(&self) -> Vec<u8> {
-        let mut wire: WireOffer =
-            (self.node, self.room_bytes, self.is_for_everyone.into(), Vec::new(), Vec::new());
+        let mut agencies = Vec::new();
+        let mut datasets = Vec::new();
         for pin in &self.pins {
             match pin {
-                Scope::Agency(agency) => wire.3.push(*agency),
-                Scope::Dataset(dataset) => wire.4.push(*dataset),
+                Scope::Agency(agency) => agencies.push(*agency),
+                Scope::Dataset(dataset) => datasets.push(*dataset),
             }
         }
+
+        let wire: WireOffer =
+            (self.node, self.room_bytes, self.is_for_everyone.into(), agencies, datasets);
         codec::encode(&wire)
     }
 

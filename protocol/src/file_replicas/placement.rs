@@ -35,13 +35,20 @@ impl Offers {
     #[doc(hidden)]
     #[must_use]
     pub fn located<H: Ord>(mut self, host_of: impl Fn(&NodeId) -> Option<H>) -> Self {
-        let mut hosts = BTreeMap::new();
-        (self.leaves, self.shared_hosts) = Default::default();
+        self.leaves.clear();
+        self.shared_hosts.clear();
+
+        // A host that several agencies share is identified by the first of them.
+        let mut first_agency_by_host = BTreeMap::new();
         for (agency, offer) in &self.by_agency {
-            match host_of(&offer.node).map(|host| *hosts.entry(host).or_insert(*agency)) {
-                None => self.leaves.extend([agency]),
-                Some(first) if first == *agency => {}
-                Some(first) => self.shared_hosts.extend([(first, first), (*agency, first)]),
+            let Some(host) = host_of(&offer.node) else {
+                self.leaves.insert(*agency);
+                continue;
+            };
+            let first_agency = *first_agency_by_host.entry(host).or_insert(*agency);
+            if first_agency != *agency {
+                self.shared_hosts.insert(first_agency, first_agency);
+                self.shared_hosts.insert(*agency, first_agency);
             }
         }
         self
@@ -107,6 +114,7 @@ impl Offers {
     /// Returns every node that may have a file, the likeliest first.
     pub fn sources(&self, key: &FileKey) -> Vec<NodeId> {
         let others = self.iter().filter(|(agency, _)| **agency != key.agency);
+        // Hubs come before leaves, and those that accept the publisher's files before the others.
         let mut ranked: Vec<_> = others
             .map(|(agency, offer)| {
                 let declines = !offer.accepts(&key.agency);
@@ -126,12 +134,17 @@ impl Offers {
         if !self.shared_hosts.is_empty() {
             return self.order(key).iter().take(count).any(|other| other == agency);
         }
+        let is_candidate =
+            self.get(agency).is_some_and(|offer| self.is_candidate(agency, offer, &key.agency));
+        if !is_candidate {
+            return false;
+        }
 
-        let place = |agency| (self.is_leaf(agency), rank(&key.file, agency));
-        let agency_place = place(agency);
-        let ahead = self.candidates(key).filter(|other| place(other) < agency_place);
-        self.get(agency).is_some_and(|offer| self.is_candidate(agency, offer, &key.agency))
-            && ahead.take(count).count() < count
+        // Without shared hosts, it is enough to count the candidates that sort before it.
+        let sort_key = |agency| (self.is_leaf(agency), rank(&key.file, agency));
+        let own_sort_key = sort_key(agency);
+        let ahead = self.candidates(key).filter(|other| sort_key(other) < own_sort_key);
+        ahead.take(count).count() < count
     }
 
     /// Returns whether an agency accepts a publisher's files, and the publisher could audit it.
@@ -146,11 +159,11 @@ impl Offers {
         datasets: &[EntityId],
     ) -> impl Iterator<Item = AgencyId> {
         let has_pinned = |offer: &Offer| {
-            let mut scopes = datasets.iter().copied().map(Scope::Dataset);
-            offer.room_bytes > 0
-                && !offer.pins.is_empty()
-                && (offer.pins.contains(&Scope::Agency(key.agency))
-                    || scopes.any(|scope| offer.pins.contains(&scope)))
+            if offer.room_bytes == 0 || offer.pins.is_empty() {
+                return false;
+            }
+            let pins_dataset = |dataset: &EntityId| offer.pins.contains(&Scope::Dataset(*dataset));
+            offer.pins.contains(&Scope::Agency(key.agency)) || datasets.iter().any(pins_dataset)
         };
         let pinning =
             self.iter().filter(move |(agency, offer)| **agency != key.agency && has_pinned(offer));
@@ -309,7 +322,7 @@ mod tests {
     }
 
     #[test]
-    fn a_leafs_files_are_placed_only_on_nodes_that_can_be_dialled() {
+    fn the_files_of_a_leaf_are_placed_only_on_nodes_that_can_be_dialled() {
         let offers = offers_of_two_nodes_on_each_of_three_hosts_and_three_leaves();
         let leaf = located_agency(8);
 

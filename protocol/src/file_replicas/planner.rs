@@ -267,7 +267,8 @@ impl Planner {
 
         // A new node learns the offers one by one, and would at first rank itself high for every
         // file. Later changes must not postpone placement for ever.
-        if self.settled_at <= now || before.len() * 2 <= self.offers.len() {
+        let have_offers_doubled = before.len() * 2 <= self.offers.len();
+        if self.settled_at <= now || have_offers_doubled {
             self.settled_at = now.after(self.timing.short_grace());
         }
         self.sweep_at = self.sweep_at.min(self.settled_at);
@@ -312,7 +313,7 @@ impl Planner {
         self.delete_unlisted(&is_complete);
 
         for key in core::mem::take(&mut self.changed) {
-            self.evaluate(&key);
+            self.on_listing_changed(&key);
         }
         self.delete_unlisted(&is_complete);
 

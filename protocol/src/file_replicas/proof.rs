@@ -40,25 +40,30 @@ impl Proof {
     /// Builds the proof of a chunk from the piece that contains it. Returns `None` if a file of
     /// this size has no such chunk, or if the piece or the leaves are too short.
     pub fn build(leaves: &Leaves, bytes: u64, chunk: u32, piece: &[u8]) -> Option<Self> {
-        let leaves = leaves.bytes();
-        let (leaves, _) = leaves.as_chunks::<32>();
-        let first = u64::from(Self::piece_of(chunk)) * CHUNKS_PER_PIECE;
-        let content = |chunks: &Range<u64>| {
-            let offset = |chunk: u64| (chunk * CHUNK_BYTES).min(bytes) - first * CHUNK_BYTES;
-            piece.get(index(offset(chunks.start))?..index(offset(chunks.end))?)
+        let leaf_bytes = leaves.bytes();
+        let (piece_hashes, _) = leaf_bytes.as_chunks::<32>();
+        let piece_start = u64::from(Self::piece_of(chunk)) * CHUNKS_PER_PIECE;
+        let chunks_of_piece = piece_start..piece_start + CHUNKS_PER_PIECE;
+        let content_of = |chunks: &Range<u64>| {
+            let offset_in_piece =
+                |chunk: u64| (chunk * CHUNK_BYTES).min(bytes) - piece_start * CHUNK_BYTES;
+            slice(piece, offset_in_piece(chunks.start)..offset_in_piece(chunks.end))
         };
 
-        let path = siblings(bytes, chunk)?.into_iter().map(|chunks| {
-            if (first..first + CHUNKS_PER_PIECE).contains(&chunks.start) {
-                return Some(subtree(chunks.start, content(&chunks)?));
+        // A sibling within the piece is hashed from its bytes, and a larger one from the piece hashes.
+        let mut path = Vec::new();
+        for sibling in siblings(bytes, chunk)? {
+            if chunks_of_piece.contains(&sibling.start) {
+                path.push(hash_subtree(sibling.start, content_of(&sibling)?));
+            } else {
+                let covered =
+                    sibling.start / CHUNKS_PER_PIECE..sibling.end.div_ceil(CHUNKS_PER_PIECE);
+                path.push(pieces::fold(slice(piece_hashes, covered)?));
             }
-            let start = chunks.start / CHUNKS_PER_PIECE;
-            let end = chunks.end.div_ceil(CHUNKS_PER_PIECE);
-            Some(pieces::fold(leaves.get(index(start)?..index(end)?)?))
-        });
-        let path = path.collect::<Option<_>>()?;
+        }
 
-        let chunk = content(&(u64::from(chunk)..u64::from(chunk) + 1))?.to_vec();
+        let chunk_index = u64::from(chunk);
+        let chunk = content_of(&(chunk_index..chunk_index + 1))?.to_vec();
         Some(Self { bytes, chunk, path })
     }
 
@@ -66,29 +71,28 @@ impl Proof {
     pub fn verify(&self, file: &FileId, bytes: u64, chunk: u32) -> bool {
         let Some(siblings) = siblings(bytes, chunk) else { return false };
         let chunk = u64::from(chunk);
-        let length = (bytes - chunk * CHUNK_BYTES).min(CHUNK_BYTES);
-        if self.bytes != bytes
-            || index(length) != Some(self.chunk.len())
-            || siblings.len() != self.path.len()
-        {
+        let chunk_bytes = (bytes - chunk * CHUNK_BYTES).min(CHUNK_BYTES);
+        let has_right_sizes = self.bytes == bytes && index(chunk_bytes) == Some(self.chunk.len());
+        if !has_right_sizes || siblings.len() != self.path.len() {
             return false;
         }
 
         // The path runs from the root down. It is empty for a file of one chunk.
         let mut steps = siblings.iter().zip(&self.path);
-        let Some(top) = steps.next() else {
+        let Some(root_step) = steps.next() else {
             return blake3::hash(&self.chunk).as_bytes() == file.as_bytes();
         };
 
         // The hashes are merged from the chunk up. BLAKE3 merges the root with a flag of its own.
-        let ordered = |computed: ChainingValue, (chunks, hash): (&Range<u64>, &ChainingValue)| {
-            if chunks.start < chunk { (*hash, computed) } else { (computed, *hash) }
-        };
-        let below = steps.rev().fold(subtree(chunk, &self.chunk), |computed, step| {
-            let (left, right) = ordered(computed, step);
+        let left_and_right =
+            |computed: ChainingValue, (sibling, hash): (&Range<u64>, &ChainingValue)| {
+                if sibling.start < chunk { (*hash, computed) } else { (computed, *hash) }
+            };
+        let below_root = steps.rev().fold(hash_subtree(chunk, &self.chunk), |computed, step| {
+            let (left, right) = left_and_right(computed, step);
             merge_subtrees_non_root(&left, &right, Mode::Hash)
         });
-        let (left, right) = ordered(below, top);
+        let (left, right) = left_and_right(below_root, root_step);
         merge_subtrees_root(&left, &right, Mode::Hash).as_bytes() == file.as_bytes()
     }
 }
@@ -102,6 +106,7 @@ fn siblings(bytes: u64, chunk: u32) -> Option<Vec<Range<u64>>> {
     }
     let mut siblings = Vec::new();
     while tree.end - tree.start > 1 {
+        // In BLAKE3, the left subtree has the largest power of two of chunks that leaves any for the right.
         let middle = tree.start + (tree.end - tree.start).next_power_of_two() / 2;
         let left = tree.start..middle;
         let right = middle..tree.end;
@@ -113,9 +118,13 @@ fn siblings(bytes: u64, chunk: u32) -> Option<Vec<Range<u64>>> {
 }
 
 /// Hashes a non-empty subtree that starts at a chunk.
-fn subtree(chunk: u64, content: &[u8]) -> ChainingValue {
+fn hash_subtree(chunk: u64, content: &[u8]) -> ChainingValue {
     let mut hasher = blake3::Hasher::new();
     hasher.set_input_offset(chunk * CHUNK_BYTES).update(content).finalize_non_root()
+}
+
+fn slice<T>(items: &[T], range: Range<u64>) -> Option<&[T]> {
+    items.get(index(range.start)?..index(range.end)?)
 }
 
 fn index(number: u64) -> Option<usize> {

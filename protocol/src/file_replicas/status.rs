@@ -118,7 +118,10 @@ impl Shortfall {
         let faults = Self::ALL
             .into_iter()
             .filter(|reason| *reason != Self::InProgress && count(*reason) > 0);
-        match faults.max_by_key(|reason| count(*reason)) {
+        // Work in progress is the reason only if it can make up for the missing holders, or if nothing
+        // else is wrong.
+        let commonest_fault = faults.max_by_key(|reason| count(*reason));
+        match commonest_fault {
             Some(fault) if in_progress < missing => fault,
             _ if in_progress > 0 => Self::InProgress,
             _ => Self::TooFewOffers,

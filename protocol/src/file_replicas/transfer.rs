@@ -108,12 +108,19 @@ pub struct Transfer {
     gives_up_on_liar: bool,
 }
 
+/// The key of a pending request for the piece hashes, where other requests have a piece's number.
+const PROBE: Option<u32> = None;
+
 impl Transfer {
     /// Starts the download of a file with a signed hash and size. The likeliest sources come first.
     pub fn new(file: FileId, bytes: u64, mut sources: Vec<NodeId>, now: Timestamp) -> Self {
         let count = pieces::count(bytes);
         let mut seen = BTreeSet::new();
-        sources.retain(|node| count <= PIECES_MAX && seen.insert(*node));
+        sources.retain(|node| seen.insert(*node));
+        if count > PIECES_MAX {
+            // Without sources, the transfer of a file that is too large fails at once.
+            sources.clear();
+        }
         Self {
             verifier: Verifier::new(file, bytes),
             sources: sources.into_iter().map(Source::new).collect(),
@@ -147,6 +154,7 @@ impl Transfer {
         if self.gives_up_on_liar && self.sources.iter().any(|source| source.state == State::Liar) {
             return Progress::Failed;
         }
+        // The spent sources get another round if this one has brought any piece.
         let has_next_round =
             self.has_advanced && self.sources.iter().any(|source| source.state == State::Spent);
         if self.is_exhausted() && !has_next_round { Progress::Failed } else { Progress::Running }
@@ -187,7 +195,7 @@ impl Transfer {
 
         if self.is_exhausted() {
             // A broken connection must not discard the pieces that have arrived.
-            for source in self.sources.iter_mut().filter(|it| it.state == State::Spent) {
+            for source in self.sources.iter_mut().filter(|source| source.state == State::Spent) {
                 *source = Source::new(source.node);
             }
             self.has_advanced = false;
@@ -208,19 +216,19 @@ impl Transfer {
             return None;
         }
 
-        let waits: BTreeSet<Duration> = self
-            .holders()
-            .map(Source::patience)
-            .chain([PROBE_PATIENCE, source::SLOW_FROM, source::TIMEOUT])
-            .collect();
-        let sent = self.sources.iter().flat_map(|source| source.pending.values());
-        let deadlines = sent.flat_map(|sent| waits.iter().map(|wait| sent.after(*wait)));
+        // A pending request can become overdue for any holder, slow, or timed out.
+        let patiences = self.holders().map(Source::patience);
+        let waits: BTreeSet<Duration> =
+            patiences.chain([PROBE_PATIENCE, source::SLOW_FROM, source::TIMEOUT]).collect();
+        let send_times = self.sources.iter().flat_map(|source| source.pending.values());
+        let request_deadlines =
+            send_times.flat_map(|sent_at| waits.iter().map(|wait| sent_at.after(*wait)));
 
-        deadlines
-            .chain(self.holders().map(|holder| holder.rests_until))
-            .chain([self.paused_until, self.probed_at.after(source::SLOW_FROM)])
-            .filter(|at| *at > self.now)
-            .min()
+        let rest_ends = self.holders().map(|holder| holder.rests_until);
+        let next_slow_probe = self.probed_at.after(source::SLOW_FROM);
+        let deadlines =
+            request_deadlines.chain(rest_ends).chain([self.paused_until, next_slow_probe]);
+        deadlines.filter(|deadline| *deadline > self.now).min()
     }
 
     /// Verifies and handles a response. `None`: the node lacks the file, or was not reached.
@@ -241,14 +249,14 @@ impl Transfer {
             return Received::Nothing;
         };
 
-        let sent = source.pending.remove(&checked.piece);
+        let sent_at = source.pending.remove(&checked.piece);
         match checked.verdict {
             Verdict::Wrong => {
                 source.retire(State::Liar);
                 Received::Wrong
             }
             Verdict::Absent => {
-                if sent.is_some() {
+                if sent_at.is_some() {
                     source.fail(now);
                 }
                 Received::Nothing
@@ -261,16 +269,16 @@ impl Transfer {
                 Received::Leaves
             }
             Verdict::Piece(number, leaves) => {
-                if let Some(sent) = sent {
-                    source.succeed(now.since(sent));
+                if let Some(sent_at) = sent_at {
+                    source.succeed(now.since(sent_at));
                 }
                 self.verifier.learn(leaves);
                 if !self.insert(number) {
                     return Received::Nothing;
                 }
                 self.has_advanced = true;
-                if let Some(sent) = sent {
-                    self.settle_race(node, number, sent);
+                if let Some(sent_at) = sent_at {
+                    self.settle_race(node, number, sent_at);
                 }
                 Received::Piece(number)
             }
@@ -304,10 +312,11 @@ impl Transfer {
     }
 
     /// Demotes to reserves the holders that got the request before `winner` and have not responded.
-    fn settle_race(&mut self, winner: NodeId, number: u32, sent: Timestamp) {
+    fn settle_race(&mut self, winner: NodeId, number: u32, winner_asked_at: Timestamp) {
         let mut has_overtaken = false;
         for source in &mut self.sources {
-            if source.pending.get(&Some(number)).is_some_and(|earlier| *earlier < sent) {
+            if source.pending.get(&Some(number)).is_some_and(|asked_at| *asked_at < winner_asked_at)
+            {
                 source.is_reserve = true;
                 has_overtaken = true;
             }
@@ -329,9 +338,10 @@ impl Transfer {
         // is a reserve or is resting after a failure.
         let needs_reserves =
             holders.iter().all(|holder| holder.is_reserve || holder.rests_until > now);
-        let end = self.first_missing.saturating_add(WINDOW_PIECES).min(self.count);
+        let window_end = self.first_missing.saturating_add(WINDOW_PIECES).min(self.count);
 
-        for number in (self.first_missing..end).filter(|number| !self.ahead.contains(number)) {
+        for number in (self.first_missing..window_end).filter(|number| !self.ahead.contains(number))
+        {
             if requests.len() == pieces_max {
                 break;
             }
@@ -340,15 +350,15 @@ impl Transfer {
                 holders.iter().filter_map(|holder| holder.pending.get(&piece)).max().copied();
             let may_take = |holder: &Source| match last_sent {
                 None => needs_reserves || !holder.is_reserve,
-                Some(sent) => {
-                    now.since(sent) >= holder.patience() && !holder.pending.contains_key(&piece)
+                // A piece that is overdue at one holder is also requested from another.
+                Some(sent_at) => {
+                    now.since(sent_at) >= holder.patience() && !holder.pending.contains_key(&piece)
                 }
             };
 
             let free = holders.iter_mut().filter(|holder| holder.has_room(now) && may_take(holder));
-            if let Some(holder) =
-                free.min_by_key(|holder| (holder.is_reserve, holder.pending.len()))
-            {
+            let least_busy = free.min_by_key(|holder| (holder.is_reserve, holder.pending.len()));
+            if let Some(holder) = least_busy {
                 holder.pending.insert(piece, now);
                 requests.push((holder.node, PieceQuestion::Piece(self.verifier.file, number)));
             }
@@ -364,7 +374,7 @@ impl Transfer {
             self.sources.iter_mut().filter(|source| source.state == State::Untried).take(wanted)
         {
             source.state = State::Probed;
-            source.pending.insert(None, self.now);
+            source.pending.insert(PROBE, self.now);
             self.probed_at = self.now;
             requests.push((source.node, PieceQuestion::Leaves(self.verifier.file)));
         }
@@ -374,21 +384,26 @@ impl Transfer {
     /// Returns how many more sources to probe now.
     fn probes_wanted(&self) -> usize {
         let now = self.now;
-        let probes = || self.sources.iter().filter_map(|source| source.pending.get(&None));
-        let recent = probes().filter(|sent| now.since(**sent) < PROBE_PATIENCE).count();
+        let probe_times = || self.sources.iter().filter_map(|source| source.pending.get(&PROBE));
+        let recent_probes =
+            probe_times().filter(|sent_at| now.since(**sent_at) < PROBE_PATIENCE).count();
         let tried = self.sources.iter().filter(|source| source.state != State::Untried).count();
 
         let wanted = if self.holders().all(|holder| holder.is_doubtful(now)) {
-            (PROBES_AT_FIRST + tried / 2).min(PROBES_AT_ONCE_MAX).saturating_sub(recent)
+            // There is no reliable holder yet, so the search widens as more sources are tried.
+            let at_once = (PROBES_AT_FIRST + tried / 2).min(PROBES_AT_ONCE_MAX);
+            at_once.saturating_sub(recent_probes)
         } else if self.holders().all(|holder| holder.is_slow(now)) {
             // The slow link may be this node's own, so the search continues at a slow pace.
             usize::from(now.since(self.probed_at) >= source::SLOW_FROM)
         } else if self.count > 1 {
-            let lacking = HOLDERS_WANTED.saturating_sub(self.holders().count() + recent);
-            lacking.min(LIKELY_SOURCES.saturating_sub(tried))
+            // A file of several pieces is faster from several holders, if the likely sources have it.
+            let lacking_holders =
+                HOLDERS_WANTED.saturating_sub(self.holders().count() + recent_probes);
+            lacking_holders.min(LIKELY_SOURCES.saturating_sub(tried))
         } else {
             0
         };
-        wanted.min(PROBES_PENDING_MAX.saturating_sub(probes().count()))
+        wanted.min(PROBES_PENDING_MAX.saturating_sub(probe_times().count()))
     }
 }

@@ -96,10 +96,12 @@ const INVALID_ANSWER: CodecError = CodecError::Invalid("an invalid answer about 
 impl Question {
     /// Returns the canonical encoding.
     pub fn encode(&self) -> Vec<u8> {
-        let challenge =
-            |it: &Challenge| (it.key.file, it.key.agency, it.chunk, it.is_wanted.into());
+        let to_wire = |Challenge { key, chunk, is_wanted }: &Challenge| {
+            (key.file, key.agency, *chunk, u8::from(*is_wanted))
+        };
+        // A question has either challenges or a removal.
         codec::encode::<WireQuestion>(&match self {
-            Self::Audit(challenges) => (challenges.iter().map(challenge).collect(), None),
+            Self::Audit(challenges) => (challenges.iter().map(to_wire).collect(), None),
             Self::Removal { agency, position, files } => {
                 (Vec::new(), Some((*agency, position.epoch, position.seq, files.clone())))
             }
@@ -108,23 +110,26 @@ impl Question {
 
     /// Decodes a question.
     pub fn decode(bytes: &[u8]) -> Result<Self, CodecError> {
-        let challenge = |(file, agency, chunk, wanted): WireChallenge| {
-            let key = FileKey { file, agency };
-            (wanted <= 1).then_some(Challenge { key, chunk, is_wanted: wanted == 1 })
-        };
+        let (challenges, removal): WireQuestion = codec::decode(bytes, QUESTION_BYTES_MAX)?;
 
-        let question = match codec::decode::<WireQuestion>(bytes, QUESTION_BYTES_MAX)? {
-            (challenges, None) if challenges.len() <= CHALLENGES_MAX => {
-                challenges.into_iter().map(challenge).collect::<Option<_>>().map(Self::Audit)
+        // A question has either challenges or a removal.
+        if let Some((agency, epoch, seq, files)) = removal {
+            if !challenges.is_empty() || files.len() > CHALLENGES_MAX {
+                return Err(INVALID_QUESTION);
             }
-            (challenges, Some((agency, epoch, seq, files)))
-                if challenges.is_empty() && files.len() <= CHALLENGES_MAX =>
-            {
-                Some(Self::Removal { agency, position: Position { epoch, seq }, files })
+            return Ok(Self::Removal { agency, position: Position { epoch, seq }, files });
+        }
+
+        if challenges.len() > CHALLENGES_MAX {
+            return Err(INVALID_QUESTION);
+        }
+        let from_wire = |(file, agency, chunk, wanted_flag): WireChallenge| match wanted_flag {
+            0 | 1 => {
+                Ok(Challenge { key: FileKey { file, agency }, chunk, is_wanted: wanted_flag == 1 })
             }
-            _ => None,
+            _ => Err(INVALID_QUESTION),
         };
-        question.ok_or(INVALID_QUESTION)
+        challenges.into_iter().map(from_wire).collect::<Result<_, _>>().map(Self::Audit)
     }
 }
 
@@ -170,6 +175,7 @@ impl Reply {
     }
 
     fn from_wire(wire: WireReply) -> Option<Self> {
+        // Code 0 is a proof. The other replies are numbered from 1, in the order of `PLAIN`.
         match wire {
             (0, Some((bytes, chunk, path))) => {
                 let fits = chunk.len() as u64 <= CHUNK_BYTES && path.len() <= PATH_MAX;

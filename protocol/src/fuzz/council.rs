@@ -36,22 +36,22 @@ const STEPS_MAX: usize = 48;
 
 /// Checks the input as a whole card, and as a card's payload.
 pub fn card(data: &[u8]) {
-    card_as_sent(data);
-    card_as_sent(&envelope(data, &[0; 64]));
+    check_card_bytes(data);
+    check_card_bytes(&envelope(data, &[0; 64]));
     let anywhere = &FederationId::ANY;
     let signed = cose::sign(&FIXTURE.key, Domain::Card, anywhere, data);
-    if card_as_sent(&signed) {
+    if check_card_bytes(&signed) {
         for forged in [
             cose::sign(&FIXTURE.foreign_key, Domain::Card, anywhere, data),
             cose::sign(&FIXTURE.key, Domain::Card, &FIXTURE.federation, data),
             cose::sign(&FIXTURE.key, Domain::Vote, anywhere, data),
         ] {
-            assert!(!card_as_sent(&forged), "a forged card was accepted");
+            assert!(!check_card_bytes(&forged), "a forged card was accepted");
         }
     }
 }
 
-fn card_as_sent(bytes: &[u8]) -> bool {
+fn check_card_bytes(bytes: &[u8]) -> bool {
     let Ok(card) = Card::decode(bytes.to_vec()) else { return false };
     assert_canonical(bytes, card.bytes(), CARD_BYTES_MAX);
     let CardStatement { name, organisation_number, domain, .. } = card.statement();
@@ -133,7 +133,7 @@ fn seats(agencies: &[Agency], keys: &[SecretKey], mask: u8) -> Vec<Seat> {
 
 /// Checks the input as a raw act, and as a script of signed acts.
 pub fn act(data: &[u8]) {
-    act_as_sent(data, &mut COUNCIL.founded.clone());
+    check_act_bytes(data, &mut COUNCIL.founded.clone());
     if let Ok(charter) = Charter::decode(data.to_vec()) {
         assert_canonical(data, charter.bytes(), CHARTER_BYTES_MAX);
     }
@@ -144,33 +144,42 @@ pub fn act(data: &[u8]) {
         if script.0.is_empty() {
             break;
         }
-        let bytes = step(&mut script, &federation);
-        act_as_sent(&bytes, &mut federation);
+        let bytes = next_act(&mut script, &federation);
+        check_act_bytes(&bytes, &mut federation);
     }
 
+    check_restart(&federation);
+    check_waiting_motions(&federation);
+}
+
+/// Checks that a federation that is rebuilt from its acts is the same.
+fn check_restart(federation: &Federation) {
     let acts = federation.encoded_acts(|_| true);
     let keys: BTreeSet<_> = federation.all_keys().into_iter().collect();
     assert_eq!(keys.len(), acts.len(), "an act that is named twice, or by nothing");
 
-    let mut again = Federation::chartered(federation.id());
-    let (taken, error) = again.take_encoded(&acts);
+    let mut rebuilt = Federation::chartered(federation.id());
+    let (taken, error) = rebuilt.take_encoded(&acts);
     assert!(error.is_none(), "a stored act is invalid: {error:?}");
     assert_eq!(taken.len(), acts.len());
-    assert_eq!(again.digest(), federation.digest());
-    assert!(again.members().eq(federation.members()), "other members after a restart");
-    assert!(again.charters().eq(federation.charters()), "other charters after a restart");
+    assert_eq!(rebuilt.digest(), federation.digest());
+    assert!(rebuilt.members().eq(federation.members()), "other members after a restart");
+    assert!(rebuilt.charters().eq(federation.charters()), "other charters after a restart");
+}
 
-    let mut waiting: BTreeMap<[u8; 32], usize> = BTreeMap::new();
+/// Checks that no seat has more motions that have not passed than its limit.
+fn check_waiting_motions(federation: &Federation) {
+    let mut waiting_by_mover: BTreeMap<[u8; 32], usize> = BTreeMap::new();
     for state in federation.motions() {
         if state.progress != Progress::Passed {
-            *waiting.entry(*state.motion.mover().as_bytes()).or_default() += 1;
+            *waiting_by_mover.entry(*state.motion.mover().as_bytes()).or_default() += 1;
         }
     }
-    assert!(waiting.values().all(|count| *count <= MOTIONS_PER_SEAT_MAX));
+    assert!(waiting_by_mover.values().all(|count| *count <= MOTIONS_PER_SEAT_MAX));
 }
 
 /// Submits bytes to a federation, and checks that a rejected act changes nothing.
-fn act_as_sent(bytes: &[u8], federation: &mut Federation) {
+fn check_act_bytes(bytes: &[u8], federation: &mut Federation) {
     if let Ok(act) = Act::decode(bytes, &federation.id()) {
         let bytes_max = match &act {
             Act::Charter(_) => CHARTER_BYTES_MAX,
@@ -195,16 +204,21 @@ fn is_elsewhere(bytes: &[u8]) -> bool {
 }
 
 /// Returns the act for the script's next step.
-fn step(script: &mut Script<'_>, federation: &Federation) -> Vec<u8> {
+fn next_act(script: &mut Script<'_>, federation: &Federation) -> Vec<u8> {
     let Council { first, keys, .. } = &*COUNCIL;
     let id = federation.id();
-    let kind = script.byte();
+    let choice = script.byte();
     let Some(key) = script.pick(keys) else { return Vec::new() };
     let charters: Vec<&Charter> = federation.charters().map(|(charter, _)| charter).collect();
     let motions: Vec<MotionId> =
         federation.motions().into_iter().map(|state| state.motion.id()).collect();
 
-    match kind % 9 {
+    // An act of this kind with a valid signature on a payload that the script supplies.
+    let signed_payload = |act_kind: u8, domain, script: &mut Script<'_>| {
+        [&[act_kind], &*cose::sign(key, domain, &id, &script.chunk())].concat()
+    };
+
+    match choice % 9 {
         0 => script.chunk(),
         1 => {
             let founding = MotionId::founding(&first.id());
@@ -212,23 +226,15 @@ fn step(script: &mut Script<'_>, federation: &Federation) -> Vec<u8> {
             let is_for = !script.byte().is_multiple_of(4);
             Act::Vote(Vote::sign(key, &id, motion, is_for, NOW)).encode()
         }
-        2 => [&[2], &*cose::sign(key, Domain::Motion, &id, &script.chunk())].concat(),
-        3 => [&[3], &*cose::sign(key, Domain::Vote, &id, &script.chunk())].concat(),
-        4 => {
-            let acts = federation.acts();
-            let mut bytes = script.pick(&acts).map_or_default(Act::encode);
-            let at = usize::from(script.byte()) * bytes.len() / 256;
-            if let Some(byte) = bytes.get_mut(at) {
-                *byte ^= script.byte();
-            }
-            bytes
-        }
+        2 => signed_payload(kind::MOTION, Domain::Motion, script),
+        3 => signed_payload(kind::VOTE, Domain::Vote, script),
+        4 => corrupted_act(script, federation),
         6 => {
             let charter = script.pick(&charters).map_or(first.id(), |charter| charter.id());
             let kept: Vec<MotionId> = script.some(&motions).into_iter().copied().collect();
             Closing::sign(key, &id, charter, &kept)
         }
-        7 => [&[kind::CLOSING], &*cose::sign(key, Domain::Closing, &id, &script.chunk())].concat(),
+        7 => signed_payload(kind::CLOSING, Domain::Closing, script),
         8 => {
             let Some(motion) = script.pick(&motions) else { return Vec::new() };
             let vote = Act::Vote(Vote::sign(key, &id, *motion, true, NOW));
@@ -246,6 +252,17 @@ fn step(script: &mut Script<'_>, federation: &Federation) -> Vec<u8> {
     }
 }
 
+/// Returns one of the federation's acts with one byte changed.
+fn corrupted_act(script: &mut Script<'_>, federation: &Federation) -> Vec<u8> {
+    let acts = federation.acts();
+    let mut bytes = script.pick(&acts).map_or_default(Act::encode);
+    let index = usize::from(script.byte()) * bytes.len() / 256;
+    if let Some(byte) = bytes.get_mut(index) {
+        *byte ^= script.byte();
+    }
+    bytes
+}
+
 fn decision(script: &mut Script<'_>, council: &Charter, motions: &[MotionId]) -> Decision {
     let Council { keys, agencies, cards, first, .. } = &*COUNCIL;
     let kind = script.byte();
@@ -253,9 +270,9 @@ fn decision(script: &mut Script<'_>, council: &Charter, motions: &[MotionId]) ->
         u8::MAX => u32::MAX,
         low => u32::from(low % 4),
     };
-    let (agency, card) = script.pick(agencies).zip(cards.first()).expect("there are five");
-    let card = cards.iter().find(|card| card.id() == agency.id()).unwrap_or(card).clone();
-    let agency = agency.id();
+    let agency = script.pick(agencies).expect("there are five").id();
+    let own_card = cards.iter().find(|card| card.id() == agency);
+    let card = own_card.or(cards.first()).expect("there are five").clone();
 
     match kind % 5 {
         0 => Decision::Admit { card, generation },
@@ -295,7 +312,7 @@ mod tests {
         let mut script = Script(scenario);
         let mut federation = COUNCIL.founded.clone();
         while !script.0.is_empty() {
-            let bytes = step(&mut script, &federation);
+            let bytes = next_act(&mut script, &federation);
             drop(federation.take(&[bytes]));
         }
         federation

@@ -58,6 +58,7 @@ fn check_merging(kind: Kind, domain: Domain, payloads: &[Vec<u8>]) {
             continue;
         }
 
+        // The peer below receives them in the opposite order.
         accepted.insert(0, signed);
         for forged in [sign(&FIXTURE.foreign_key, domain), sign(&FIXTURE.key, Domain::Card)] {
             let merged = set.merge_kind(kind, &bundle(vec![forged]), false);

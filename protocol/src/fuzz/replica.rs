@@ -73,13 +73,13 @@ static LIARS: LazyLock<Liars> = LazyLock::new(|| {
     let begun = Head::sign(&first.1, federation, &begun);
     let gone_on = commitment(&first.0, at(7), begun.id(), &[three, four, five]);
     let gone_on = Head::sign(&first.1, federation, &gone_on);
-    let announced = Announcement {
+    let send_announcement = Announcement {
         statements: first.0.statements().to_vec(),
         head: begun.bytes().to_vec(),
         records: [one, two].map(|record| record.bytes().to_vec()).into(),
     };
     let from = peer(0);
-    let input = Input::Announced { from, token: 0, bytes: announced.encode() };
+    let input = Input::Announced { from, token: 0, bytes: send_announcement.encode() };
     replica.handle(input, NOW).expect("the memory store cannot fail");
     assert_eq!(replica.catalogues().filter(|held| held.is_complete()).count(), 2);
     Liars {
@@ -216,7 +216,7 @@ struct Scenario {
     now: Timestamp,
     connected: BTreeSet<NodeId>,
     /// The replica's unanswered requests.
-    asked: Vec<(u64, NodeId, Request)>,
+    open_requests: Vec<(u64, NodeId, Request)>,
     records: Vec<Record>,
     heads: Vec<Head>,
     highest: BTreeMap<AgencyId, Rank>,
@@ -230,7 +230,7 @@ pub fn replica(data: &[u8]) {
         replica: opened(liars.store.clone(), &liars.own, &FIXTURE.federation),
         now: NOW,
         connected: BTreeSet::new(),
-        asked: Vec::new(),
+        open_requests: Vec::new(),
         records: liars.records.clone(),
         heads: liars.heads.clone(),
         highest: BTreeMap::new(),
@@ -258,23 +258,23 @@ impl Scenario {
             1 => {
                 let peer = peer(script.byte());
                 self.connected.remove(&peer);
-                self.asked.retain(|(_, to, _)| *to != peer);
+                self.open_requests.retain(|(_, to, _)| *to != peer);
                 self.handle(Input::Disconnected(peer));
             }
             2 => {
                 let from = peer(script.byte());
                 let bytes = script.chunk();
-                self.announced(from, bytes);
+                self.send_announcement(from, bytes);
             }
             3 => {
                 let from = peer(script.byte());
                 let bytes = script.chunk();
                 if let Ok(request) = Request::decode(&bytes) {
-                    self.requested(from, request);
+                    self.send_request(from, request);
                 }
             }
             4 => {
-                let id = self.answering(script).map(|(id, _)| id);
+                let id = self.take_open_request(script).map(|(id, _)| id);
                 let bytes = script.chunk();
                 if let (Some(id), Ok(response)) = (id, Response::decode(&bytes)) {
                     self.handle(Input::Answered { id, response });
@@ -282,7 +282,7 @@ impl Scenario {
             }
             5 => {
                 let malformed = script.byte() % 2 == 1;
-                if let Some((id, _)) = self.answering(script) {
+                if let Some((id, _)) = self.take_open_request(script) {
                     self.handle(Input::Failed { id, malformed });
                 }
             }
@@ -300,10 +300,10 @@ impl Scenario {
             11 => {
                 let from = peer(script.byte());
                 let bytes = self.announcement(script);
-                self.announced(from, bytes);
+                self.send_announcement(from, bytes);
             }
             12 => {
-                if let Some((id, request)) = self.answering(script) {
+                if let Some((id, request)) = self.take_open_request(script) {
                     let response = self.response(&request, script);
                     self.handle(Input::Answered { id, response });
                 }
@@ -311,7 +311,7 @@ impl Scenario {
             _ => {
                 let from = peer(script.byte());
                 let request = self.request(script);
-                self.requested(from, request);
+                self.send_request(from, request);
             }
         }
     }
@@ -319,10 +319,10 @@ impl Scenario {
     fn handle(&mut self, input: Input) -> Vec<Output> {
         let mut outputs =
             self.replica.handle(input, self.now).expect("the memory store cannot fail");
-        while let Some(at) =
+        while let Some(index) =
             outputs.iter().position(|output| matches!(output, Output::Verify { .. }))
         {
-            let Output::Verify { id, checks } = outputs.remove(at) else { break };
+            let Output::Verify { id, checks } = outputs.remove(index) else { break };
             let verified = Input::Verified { id, holds: checks.iter().map(Check::holds).collect() };
             let more =
                 self.replica.handle(verified, self.now).expect("the memory store cannot fail");
@@ -333,20 +333,20 @@ impl Scenario {
             if let Output::Request { to, id, request } = output {
                 assert!(self.connected.contains(to), "a request to a peer that is not there");
                 assert_eq!(Request::decode(&request.encode()).as_ref(), Ok(request));
-                self.asked.push((*id, *to, request.clone()));
+                self.open_requests.push((*id, *to, request.clone()));
             }
         }
         outputs
     }
 
-    fn announced(&mut self, from: NodeId, bytes: Vec<u8>) {
+    fn send_announcement(&mut self, from: NodeId, bytes: Vec<u8>) {
         self.token += 1;
         let outputs = self.handle(Input::Announced { from, token: self.token, bytes });
         let judged = |output: &&Output| matches!(output, Output::Judge { token, .. } if *token == self.token);
         assert_eq!(outputs.iter().filter(judged).count(), 1, "an announcement is judged once");
     }
 
-    fn requested(&mut self, from: NodeId, request: Request) {
+    fn send_request(&mut self, from: NodeId, request: Request) {
         self.token += 1;
         let outputs = self.handle(Input::Requested { from, token: self.token, request });
         let mut answers = 0;
@@ -364,9 +364,9 @@ impl Scenario {
     }
 
     /// Picks and removes an unanswered request.
-    fn answering(&mut self, script: &mut Script<'_>) -> Option<(u64, Request)> {
-        let number = usize::from(script.byte()).checked_rem(self.asked.len())?;
-        let (id, _, request) = self.asked.remove(number);
+    fn take_open_request(&mut self, script: &mut Script<'_>) -> Option<(u64, Request)> {
+        let number = usize::from(script.byte()).checked_rem(self.open_requests.len())?;
+        let (id, _, request) = self.open_requests.remove(number);
         Some((id, request))
     }
 
@@ -392,15 +392,18 @@ impl Scenario {
         let [floor, lies] = [script.byte(), script.byte()];
         commitment.floor = floor.into();
         commitment.issued_at = self.now;
-        commitment.live_count += u64::from(lies & 1);
-        commitment.withdrawal_count += u64::from(lies >> 1 & 1);
-        if lies & 4 != 0 {
+
+        // Each bit of `lies` falsifies one field.
+        let lies_in = |bit: u8| lies >> bit & 1 == 1;
+        commitment.live_count += u64::from(lies_in(0));
+        commitment.withdrawal_count += u64::from(lies_in(1));
+        if lies_in(2) {
             commitment.digest = Digest::from_bytes([lies; 32]);
         }
-        if lies & 8 != 0 {
+        if lies_in(3) {
             commitment.issued_at = Timestamp::from_millis(u64::MAX);
         }
-        if lies & 16 != 0 {
+        if lies_in(4) {
             commitment.bytes = u64::MAX;
         }
 
@@ -423,7 +426,9 @@ impl Scenario {
         let agency = match script.byte() % 4 {
             0 => LIARS.own.0.id(),
             1 => AgencyId::from_bytes([1; 32]),
-            number => self.head(script).map_or(AgencyId::from_bytes([number; 32]), |h| h.agency()),
+            number => {
+                self.head(script).map_or(AgencyId::from_bytes([number; 32]), |head| head.agency())
+            }
         };
         match script.byte() % 6 {
             0 => Request::Status { root: Digest::from_bytes([script.byte(); 32]) },
@@ -444,12 +449,16 @@ impl Scenario {
     fn response(&self, request: &Request, script: &mut Script<'_>) -> Response {
         let head = self.head(script).map_or_else(Vec::new, |head| head.bytes().to_vec());
         let mut records = script.some(&self.records);
-        let how = script.byte();
-        if how & 1 == 0 {
+        let flags = script.byte();
+        let is_sorted = flags & 1 == 0;
+        let more = flags & 2 != 0;
+        let has_extra_position = flags & 4 != 0;
+        let is_declined = flags & 0xf0 == 0xf0;
+
+        if is_sorted {
             records.sort_by_key(|record| record.position());
         }
-        let more = how & 2 != 0;
-        if how & 0xf0 == 0xf0 {
+        if is_declined {
             return Response::NotReady;
         }
 
@@ -471,7 +480,7 @@ impl Scenario {
             Request::Map { .. } => {
                 let mut positions: BTreeSet<Position> =
                     records.iter().map(|record| record.position()).collect();
-                if how & 4 != 0 {
+                if has_extra_position {
                     positions.insert(script.position());
                 }
                 Response::Map { head, positions: positions.into_iter().collect(), more }
@@ -485,25 +494,31 @@ impl Scenario {
         let store = self.replica.store();
         for catalogue in self.replica.catalogues() {
             let agency = catalogue.id();
-            let mut again = Catalogue::new(catalogue.agency.clone());
+            let mut recounted = Catalogue::new(catalogue.agency.clone());
             let records = store.records_after(&agency, Position::START, usize::MAX);
             let records = records.expect("the memory store cannot fail");
             for record in &records {
-                again.add(record);
+                recounted.add(record);
                 let position = store.position(&agency, &record.entity());
                 assert_eq!(position, Ok(Some(record.position())), "two records of one entity");
                 assert_eq!(record.agency(), agency, "a record of another agency");
             }
-            assert!(again.set == catalogue.set, "the digest is not that of the records held");
-            let counts = (again.live_count, again.withdrawal_count, again.bytes);
-            let kept = (catalogue.live_count, catalogue.withdrawal_count, catalogue.bytes);
-            assert_eq!(counts, kept, "the counts are not those of the records held");
+            assert!(recounted.set == catalogue.set, "the digest is not that of the records held");
+            let actual_counts = (recounted.live_count, recounted.withdrawal_count, recounted.bytes);
+            let stored_counts = (catalogue.live_count, catalogue.withdrawal_count, catalogue.bytes);
+            assert_eq!(
+                actual_counts, stored_counts,
+                "the counts are not those of the records held"
+            );
             let Some(head) = &catalogue.head else { continue };
             if catalogue.is_complete() {
                 assert!(catalogue.fulfils(head), "complete, and not what the head commits to");
             }
-            let before = self.highest.insert(agency, head.rank());
-            assert!(before.is_none_or(|before| before <= head.rank()), "an older head came back");
+            let previous_rank = self.highest.insert(agency, head.rank());
+            assert!(
+                previous_rank.is_none_or(|previous_rank| previous_rank <= head.rank()),
+                "an older head came back"
+            );
         }
     }
 }

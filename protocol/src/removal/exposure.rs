@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use super::retraction::Retraction;
 use super::{Removal, RemovalSet, name_hash};
 use crate::edition::Editions;
 use crate::id::FileId;
@@ -39,7 +38,7 @@ impl RemovalSet {
     #[doc(hidden)]
     pub fn added_since(&self, before: &Self) -> Exposure {
         let is_new = |removal: &&Removal| {
-            before.entries.get(&removal.key()).is_none_or(|held| held.removal != **removal)
+            before.entries.get(&removal.key()).is_none_or(|earlier| earlier.removal != **removal)
         };
         let mut exposure = Exposure::default();
         for removal in self.removals().filter(is_new) {
@@ -73,17 +72,17 @@ impl RemovalSet {
         for file in &mut editions.files {
             file.editions.retain(|edition| {
                 let removal = self.covering(dataset, &file.name, edition);
-                let retractions = self.retracting(dataset, &file.name, edition.issued_at);
-                // `None` means that nothing removes this edition.
-                let is_personal_data = retractions
-                    .map(Retraction::is_personal_data)
-                    .chain(removal.map(|removal| removal.is_personal_data))
-                    .chain(is_list_retracted.then_some(false))
-                    .max();
-                if let Some(is_personal_data) = is_personal_data {
+                let mut is_removed = is_list_retracted || removal.is_some();
+                let mut is_personal_data = removal.is_some_and(|removal| removal.is_personal_data);
+                for retraction in self.retracting(dataset, &file.name, edition.issued_at) {
+                    is_removed = true;
+                    is_personal_data |= retraction.is_personal_data();
+                }
+
+                if is_removed {
                     exposure.add(edition.file, is_personal_data);
                 }
-                is_personal_data.is_none()
+                !is_removed
             });
         }
         editions.files.retain(|file| !file.editions.is_empty());

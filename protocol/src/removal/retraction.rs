@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 
 use super::wire::{self, Bundle};
-use super::{ORDINARY_MIN, RemovalError, RemovalSet, name_hash, verify};
+use super::{RemovalError, RemovalSet, beyond_limit, name_hash, verify};
 use crate::agency::{Agency, Signer};
 use crate::codec::{self, CodecError};
 use crate::cose::{self, Domain};
@@ -188,8 +188,8 @@ impl RemovalSet {
     pub fn retract(&mut self, retractions: &[Retraction], now: Timestamp) {
         let stated_at = self.next_statement(now);
         for retraction in retractions {
-            let held = self.retraction(&retraction.key());
-            if held.is_none_or(|held| held.through < retraction.through) {
+            let earlier = self.retraction(&retraction.key());
+            if earlier.is_none_or(|earlier| earlier.through < retraction.through) {
                 self.insert_unsigned(Retraction { stated_at, ..*retraction });
             }
         }
@@ -244,9 +244,10 @@ impl RemovalSet {
         let mut verified = Vec::new();
         for signed in &bundle.removals {
             let retraction = Retraction::decode(signed, &agency)?;
-            let held = self.retractions.get(&retraction.key());
-            // A signature that is already held under the same keys has been verified before.
-            if agency != self.agency || held.is_none_or(|held| held.signed != *signed) {
+            let stored = self.retractions.get(&retraction.key());
+            let was_verified_before =
+                agency == self.agency && stored.is_some_and(|stored| stored.signed == *signed);
+            if !was_verified_before {
                 verify(signed, Domain::Retraction, &agency)?;
                 verified.push(SignedRetraction { retraction, signed: signed.clone() });
             }
@@ -256,8 +257,9 @@ impl RemovalSet {
         for entry in verified {
             let key = entry.retraction.key();
             // The signed bytes break a tie, so that all nodes keep the same retraction.
-            let is_preferred = self.retractions.get(&key).is_none_or(|held| {
-                (entry.retraction.rank(), &entry.signed) > (held.retraction.rank(), &held.signed)
+            let is_preferred = self.retractions.get(&key).is_none_or(|stored| {
+                (entry.retraction.rank(), &entry.signed)
+                    > (stored.retraction.rank(), &stored.signed)
             });
             if is_preferred {
                 self.retractions.insert(key, entry);
@@ -280,10 +282,7 @@ impl RemovalSet {
         let (personal, ordinary): (Vec<_>, Vec<_>) =
             newest_first.into_iter().partition(Retraction::is_personal_data);
 
-        let room = REMOVALS_PER_AGENCY_MAX.saturating_sub(personal.len()).max(ORDINARY_MIN);
-        let ordinary_kept = ordinary.len().min(room);
-        let evicted = personal.iter().skip(REMOVALS_PER_AGENCY_MAX - ordinary_kept);
-        for retraction in evicted.chain(ordinary.iter().skip(ordinary_kept)) {
+        for retraction in beyond_limit(&personal, &ordinary) {
             self.retractions.remove(&retraction.key());
         }
     }
@@ -312,8 +311,9 @@ impl RemovalSet {
         }
         if let Some(mut removals) = removals.cloned() {
             // The two parts have different keys after a crash between their writes.
-            removals.rekey(&set.agency, true);
-            set.rekey(&removals.agency, true);
+            let keeps_statements = true;
+            removals.rekey(&set.agency, keeps_statements);
+            set.rekey(&removals.agency, keeps_statements);
             set.entries = removals.entries;
         }
         Ok(set)

@@ -54,7 +54,7 @@ impl<S: Store> Replica<S> {
         if self.is_short_of_room {
             return false;
         }
-        let has_room = self.has_share(from, slots_of(statements));
+        let has_room = self.has_free_slots(from, slots_needed(statements));
         if !has_room {
             self.count_turned_away();
         }
@@ -71,10 +71,10 @@ impl<S: Store> Replica<S> {
     /// Returns whether to request an agency that only `from` has advertised. Without a free slot,
     /// it would be fetched and refused in every round.
     pub(super) fn may_introduce_agency(&self, from: &NodeId) -> bool {
-        !self.is_short_of_room && self.has_share(from, 1)
+        !self.is_short_of_room && self.has_free_slots(from, 1)
     }
 
-    fn has_share(&self, from: &NodeId, slots: usize) -> bool {
+    fn has_free_slots(&self, from: &NodeId, slots: usize) -> bool {
         if self.catalogues.len() >= AGENCIES_MAX {
             return false;
         }
@@ -84,10 +84,11 @@ impl<S: Store> Replica<S> {
         let Some(peer) = self.peers.get(from) else { return true };
         let Some(network) = peer.network else { return true };
 
-        // Node identities are free too, so the allowance for a node's first agency is limited.
+        // A node's first agency is its own, and gets in even if the network has used its share. Node
+        // identities are free too, so that allowance is limited to a second share.
         let shares = if peer.has_introduced_agency { 1 } else { 2 };
-        let taken = self.slots.taken.get(&network).copied().unwrap_or_default();
-        taken + slots <= shares * AGENCIES_PER_NETWORK_MAX
+        let slots_taken = self.slots.taken.get(&network).copied().unwrap_or_default();
+        slots_taken + slots <= shares * AGENCIES_PER_NETWORK_MAX
     }
 
     /// Charges an accepted agency to the network of `from`.
@@ -95,12 +96,12 @@ impl<S: Store> Replica<S> {
         let Some(peer) = self.peers.get_mut(from) else { return };
         peer.has_introduced_agency = true;
         if let Some(network) = peer.network {
-            *self.slots.taken.entry(network).or_default() += slots_of(statements);
+            *self.slots.taken.entry(network).or_default() += slots_needed(statements);
         }
     }
 }
 
 /// Returns the number of slots that an agency with these key statements uses.
-fn slots_of(statements: &[Vec<u8>]) -> usize {
+fn slots_needed(statements: &[Vec<u8>]) -> usize {
     1 + statements.iter().map(Vec::len).sum::<usize>() / AGENCY_UNIT_BYTES
 }

@@ -1,6 +1,6 @@
 //! Gossip validation. Announcements that are self-contained are applied directly.
 
-use super::fetch::distinct;
+use super::fetch::check_distinct;
 use super::heads::{Channel, Judgement};
 use super::{Replica, Sabotage, Verdict};
 use crate::fork::Fork;
@@ -41,52 +41,66 @@ impl<S: Store> Replica<S> {
             Ok(head) => head,
             Err(error) => return Ok(self.reject(from, error.to_string())),
         };
-
-        let verdict =
+        let judgement =
             match self.receive_head(from, Channel::Gossip, announcement.statements, head.clone()) {
-                // The head is now known, but a blocked agency's records are not forwarded.
-                Ok(_) if self.is_blocked(&head.agency()) => return Ok(Verdict::Ignore),
-                Ok(Judgement::Newer) if !self.spend_head(head.agency()) => {
-                    return Ok(Verdict::Ignore);
-                }
-                Ok(Judgement::Newer) => Verdict::Accept,
-                // The head arrived earlier without its records. Apply them, but do not forward the
-                // announcement.
-                Ok(Judgement::Known)
-                    if self.is_claimed(&head) && self.may_fetch_at(&head.agency()) <= self.now =>
-                {
-                    Verdict::Ignore
-                }
-                Ok(Judgement::Known | Judgement::Undecided) => return Ok(Verdict::Ignore),
+                Ok(judgement) => judgement,
                 Err(reason) => return Ok(self.reject(from, reason)),
             };
-
-        self.cut_overrun()?;
-        let mut records = Vec::new();
-        for bytes in announcement.records {
-            match read_record(&head, bytes) {
-                Ok(record) if self.is_authentic(&record) => records.push(record),
-                Ok(_) => return Ok(self.reject(from, "a record that its agency did not sign")),
-                Err(reason) => return Ok(self.reject(from, reason)),
-            }
-        }
-        if let Err(reason) = distinct(&records) {
-            return Ok(self.reject(from, reason));
+        if !self.admit_announced_records(&head, judgement) {
+            return Ok(Verdict::Ignore);
         }
 
+        self.remove_overrun_records()?;
+        let records = match self.read_announced_records(&head, announcement.records) {
+            Ok(records) => records,
+            Err(reason) => return Ok(self.reject(from, reason)),
+        };
         self.apply_announced_records(from, &head, records)?;
-        Ok(verdict)
+
+        // A head that was already known is not forwarded again.
+        Ok(if judgement == Judgement::Newer { Verdict::Accept } else { Verdict::Ignore })
+    }
+
+    /// Returns whether to apply the records that came with a head. A new head is charged to its
+    /// agency's budget.
+    fn admit_announced_records(&mut self, head: &Head, judgement: Judgement) -> bool {
+        let agency = head.agency();
+        if self.is_blocked(&agency) {
+            return false;
+        }
+        match judgement {
+            Judgement::Newer => self.try_spend_head_budget(agency),
+            // The head may have arrived earlier without its records.
+            Judgement::Known => self.is_claimed(head) && self.may_fetch_at(&agency) <= self.now,
+            Judgement::Undecided => false,
+        }
+    }
+
+    /// Decodes and verifies the records of an announcement, or returns the reason for a strike.
+    fn read_announced_records(
+        &self,
+        head: &Head,
+        encoded: Vec<Vec<u8>>,
+    ) -> Result<Vec<Record>, String> {
+        let mut records = Vec::new();
+        for bytes in encoded {
+            let record = read_record(head, bytes)?;
+            if !self.is_authentic(&record) {
+                return Err("a record that its agency did not sign".to_owned());
+            }
+            records.push(record);
+        }
+        check_distinct(&records)?;
+        Ok(records)
     }
 
     /// Validates a fork proof. One proof is kept for each agency, so only a newer one is forwarded.
     fn validate_fork(&mut self, from: NodeId, proof: ForkProof) -> Verdict {
-        let [one, other] = proof.heads.map(Head::decode);
-        let heads = match (one, other) {
-            (Ok(one), Ok(other)) => [one, other],
-            (Err(error), _) | (_, Err(error)) => return self.reject(from, error.to_string()),
+        let [first, second] = match proof.heads.map(Head::decode) {
+            [Ok(first), Ok(second)] => [first, second],
+            [Err(error), _] | [_, Err(error)] => return self.reject(from, error.to_string()),
         };
-        let [one, other] = &heads;
-        let Some(fork) = Fork::between(one, other) else {
+        let Some(fork) = Fork::between(&first, &second) else {
             return self.reject(from, "two heads that do not contradict each other");
         };
 
@@ -99,13 +113,12 @@ impl<S: Store> Replica<S> {
         let epoch = fork.position().epoch;
         let is_new_epoch = known_fork.is_none_or(|known| known.position().epoch < epoch);
         // Only a proof that the agency really signed is charged to its budget.
-        let is_signed =
-            || catalogue.is_some_and(|held| fork.verify(&held.agency, &self.federation).is_ok());
-        if is_new_epoch && is_signed() && !self.spend_head(fork.agency()) {
+        if is_new_epoch && self.is_signed_fork(&fork) && !self.try_spend_head_budget(fork.agency())
+        {
             return Verdict::Ignore;
         }
 
-        for head in heads {
+        for head in [first, second] {
             match self.receive_head(from, Channel::Gossip, proof.statements.clone(), head) {
                 Ok(Judgement::Newer | Judgement::Known) => {}
                 Ok(Judgement::Undecided) => return Verdict::Ignore,
@@ -118,9 +131,13 @@ impl<S: Store> Replica<S> {
         if is_new_epoch { Verdict::Accept } else { Verdict::Ignore }
     }
 
+    fn is_signed_fork(&self, fork: &Fork) -> bool {
+        let Some(catalogue) = self.catalogues.get(&fork.agency()) else { return false };
+        fork.verify(&catalogue.agency, &self.federation).is_ok()
+    }
+
     fn is_claimed(&self, head: &Head) -> bool {
-        let catalogue = self.catalogues.get(&head.agency());
-        catalogue.and_then(|catalogue| catalogue.claimed.as_ref()) == Some(head)
+        self.catalogues.claimed_head(&head.agency()) == Some(head)
     }
 
     fn reject(&mut self, from: NodeId, reason: impl Into<String>) -> Verdict {
@@ -140,7 +157,7 @@ impl<S: Store> Replica<S> {
         let Some(catalogue) = self.catalogues.get(&agency) else { return Ok(()) };
         let follows_held_head = match &catalogue.head {
             Some(held) => held.id() == head.commitment().previous && catalogue.fulfils(held),
-            None => catalogue.live_count == 0 && catalogue.withdrawal_count == 0,
+            None => catalogue.record_count() == 0,
         };
         if !follows_held_head {
             return Ok(());

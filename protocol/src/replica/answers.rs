@@ -28,13 +28,11 @@ impl<S: Store> Replica<S> {
     /// Returns who has answered and who has not, if the node has lost data and needs more answers.
     pub fn missing_answers(&self) -> Option<MissingAnswers> {
         let gate = &self.own.as_ref()?.gate;
-        if gate.is_open() || (gate.has_answer() && self.has_enough_answers()) {
+        let is_satisfied = gate.has_answer() && self.has_enough_answers();
+        if gate.is_open() || is_satisfied || !gate.needs_two_answers() {
             return None;
         }
-        gate.needs_two_answers().then(|| MissingAnswers {
-            answered: gate.answered.clone(),
-            silent: self.silent_members(),
-        })
+        Some(MissingAnswers { answered: gate.answered.clone(), silent: self.silent_members() })
     }
 
     /// Lets the node continue on the answers that it has, because a person accepts that what only the
@@ -71,15 +69,16 @@ impl<S: Store> Replica<S> {
             return true;
         }
 
-        let others = self.other_members();
+        let other_members = self.other_members();
         if self.council.is_open() {
-            return own.gate.answered.len() >= others.len().min(RECOVERY_ANSWERS_MIN);
+            return own.gate.answered.len() >= other_members.len().min(RECOVERY_ANSWERS_MIN);
         }
 
-        let answers = others.intersection(&own.gate.answered_members).count();
+        let member_answers = other_members.intersection(&own.gate.answered_members).count();
         // A node that has lost the council's acts does not know all members yet.
-        let knows_members = others.is_empty() || self.has_current_acts();
-        answers >= RECOVERY_ANSWERS_MIN || (answers == others.len() && knows_members)
+        let knows_all_members = other_members.is_empty() || self.has_current_acts();
+        let have_all_answered = knows_all_members && member_answers == other_members.len();
+        member_answers >= RECOVERY_ANSWERS_MIN || have_all_answered
     }
 
     fn silent_members(&self) -> BTreeSet<AgencyId> {

@@ -36,6 +36,31 @@ struct Application {
     since: Timestamp,
 }
 
+/// How an application reached this node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Arrival {
+    /// It was just submitted, to this node or to one that gossips it. It always gets a place,
+    /// whatever the dates of the others.
+    Submitted,
+    /// A member passed it on during reconciliation.
+    Reconciled,
+}
+
+impl Applicants {
+    /// Returns the agency whose application gives way to `new` in a full list, if any does.
+    fn eviction_candidate(&self, new: &Application, arrival: Arrival) -> Option<AgencyId> {
+        let applications = self.applications.values();
+        let evicted = match arrival {
+            Arrival::Submitted => applications.min_by_key(|application| application.since),
+            Arrival::Reconciled => {
+                let lowest = applications.min_by_key(|application| application.rank());
+                lowest.filter(|lowest| lowest.rank() < new.rank())
+            }
+        };
+        evicted.map(|application| application.card.id())
+    }
+}
+
 impl Application {
     fn new(card: Card, since: Timestamp) -> Self {
         Self { key: key_of(kind::APPLICATION, card.bytes()), card, since }
@@ -102,7 +127,7 @@ impl<S: Store> Replica<S> {
     }
 
     /// Returns the applications to reconcile with a peer: all, if both nodes belong to members.
-    fn shared_with(&self, peer: &NodeId) -> impl Iterator<Item = &Application> {
+    fn applications_shared_with(&self, peer: &NodeId) -> impl Iterator<Item = &Application> {
         let is_shared = self.is_member(peer) && self.belongs() && self.knows_later_acts(peer);
         self.applicants.applications.values().take_while(move |_| is_shared)
     }
@@ -111,22 +136,26 @@ impl<S: Store> Replica<S> {
     pub(super) fn shared_keys(&self, peer: &NodeId) -> Vec<ActKey> {
         let mut keys =
             if self.knows_later_acts(peer) { self.council.all_keys() } else { self.council.keys() };
-        keys.extend(self.shared_with(peer).map(|application| application.key));
+        keys.extend(self.applications_shared_with(peer).map(|application| application.key));
         keys
     }
 
     /// Returns the digest of those keys, which without applications is the council's.
     pub(super) fn shared_digest(&self, peer: &NodeId) -> Digest {
-        let keys: Vec<ActKey> = self.shared_with(peer).map(|application| application.key).collect();
-        let acts = if self.knows_later_acts(peer) {
+        let application_keys: Vec<ActKey> =
+            self.applications_shared_with(peer).map(|application| application.key).collect();
+        let acts_digest = if self.knows_later_acts(peer) {
             self.council.digest()
         } else {
             self.council.plain_digest
         };
-        if keys.is_empty() {
-            return acts;
+        if application_keys.is_empty() {
+            return acts_digest;
         }
-        Digest::from_bytes(hash("dela 1 applications", &[acts.as_bytes(), keys.as_flattened()]))
+        Digest::from_bytes(hash(
+            "dela 1 applications",
+            &[acts_digest.as_bytes(), application_keys.as_flattened()],
+        ))
     }
 
     pub(super) fn encoded_applications(
@@ -134,8 +163,9 @@ impl<S: Store> Replica<S> {
         peer: &NodeId,
         wanted: &BTreeSet<&ActKey>,
     ) -> Vec<Vec<u8>> {
-        let requested =
-            self.shared_with(peer).filter(|application| wanted.contains(&application.key));
+        let requested = self
+            .applications_shared_with(peer)
+            .filter(|application| wanted.contains(&application.key));
         requested
             .map(|application| [&[kind::APPLICATION], application.card.bytes()].concat())
             .collect()
@@ -150,7 +180,7 @@ impl<S: Store> Replica<S> {
         let cards = acts.iter().filter_map(|act| act.strip_prefix(&[kind::APPLICATION]));
         let mut is_new = false;
         for card in cards.take(APPLICATIONS_MAX) {
-            match self.record_application(card.to_vec(), false) {
+            match self.record_application(card.to_vec(), Arrival::Reconciled) {
                 Ok(recorded) => is_new |= recorded,
                 Err(reason) => {
                     self.blame(peer, reason);
@@ -163,7 +193,7 @@ impl<S: Store> Replica<S> {
 
     /// Validates an application that arrived by gossip.
     pub(super) fn validate_application(&mut self, from: NodeId, card: Vec<u8>) -> Verdict {
-        match self.record_application(card, true) {
+        match self.record_application(card, Arrival::Submitted) {
             Ok(true) => Verdict::Accept,
             Ok(false) => Verdict::Ignore,
             Err(reason) => {
@@ -186,43 +216,42 @@ impl<S: Store> Replica<S> {
             return Ok(false);
         }
         state.has_applied = true;
-        self.record_application(card, true)
+        self.record_application(card, Arrival::Submitted)
     }
 
-    /// Records an application, and returns whether it is new. One that was just submitted
-    /// (`is_fresh`) always gets a place, whatever the dates of the others.
-    fn record_application(&mut self, card: Vec<u8>, is_fresh: bool) -> Result<bool, String> {
+    /// Records an application, and returns whether it is new.
+    fn record_application(&mut self, card: Vec<u8>, arrival: Arrival) -> Result<bool, String> {
         let card = Card::decode(card).map_err(|error| error.to_string())?;
         if card.statement().federation != self.federation {
             return Err("an application to another federation".to_owned());
         }
 
         let agency = card.id();
-        let held = &mut self.applicants.applications;
-        let earlier = held.get(&agency);
-        let new = Application::new(card, earlier.map_or(self.now, |earlier| earlier.since));
-        let is_known = earlier.is_some_and(|earlier| earlier.rank() >= new.rank());
-        let is_postdated =
-            !is_fresh && new.card.statement().issued_at > self.now.after(CLOCK_SKEW_MAX);
         let is_listed = self.council.member(&agency).is_some();
-        if self.council.is_open() || is_known || is_postdated || is_listed {
+        if self.council.is_open() || is_listed {
+            return Ok(false);
+        }
+        let is_postdated = card.statement().issued_at > self.now.after(CLOCK_SKEW_MAX);
+        if is_postdated && arrival == Arrival::Reconciled {
             return Ok(false);
         }
 
-        // A relayed application gets a place in a full list only if it outranks another.
-        if earlier.is_none() && held.len() >= APPLICATIONS_MAX {
-            let evicted = if is_fresh {
-                held.values().min_by_key(|application| application.since)
-            } else {
-                let oldest = held.values().min_by_key(|application| application.rank());
-                oldest.filter(|oldest| oldest.rank() < new.rank())
-            };
-            let Some(evicted) = evicted.map(|evicted| evicted.card.id()) else { return Ok(false) };
-            held.remove(&evicted);
+        let earlier = self.applicants.applications.get(&agency);
+        let first_received_at = earlier.map_or(self.now, |earlier| earlier.since);
+        let application = Application::new(card, first_received_at);
+        if earlier.is_some_and(|earlier| earlier.rank() >= application.rank()) {
+            return Ok(false);
         }
 
-        held.insert(agency, new);
-        self.accounts.note_news();
+        if earlier.is_none() && self.applicants.applications.len() >= APPLICATIONS_MAX {
+            let Some(evicted) = self.applicants.eviction_candidate(&application, arrival) else {
+                return Ok(false);
+            };
+            self.applicants.applications.remove(&evicted);
+        }
+
+        self.applicants.applications.insert(agency, application);
+        self.accounts.note_new_data();
         self.outputs.push(Output::Event(Event::Applied { agency }));
         Ok(true)
     }

@@ -6,8 +6,10 @@
 use core::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::agency::Agency;
 use crate::catalogue::Catalogue;
-use crate::id::{AgencyId, Digest};
+use crate::head::Head;
+use crate::id::{AgencyId, Digest, FederationId};
 
 /// The known catalogues, one for each agency.
 #[derive(Debug, Default)]
@@ -40,6 +42,14 @@ impl Catalogues {
         self.known.get(agency)
     }
 
+    pub(super) fn held_head(&self, agency: &AgencyId) -> Option<&Head> {
+        self.get(agency)?.head.as_ref()
+    }
+
+    pub(super) fn claimed_head(&self, agency: &AgencyId) -> Option<&Head> {
+        self.get(agency)?.claimed.as_ref()
+    }
+
     pub(super) fn contains(&self, agency: &AgencyId) -> bool {
         self.known.contains_key(agency)
     }
@@ -65,9 +75,23 @@ impl Catalogues {
         self.known.entry(catalogue.id()).or_insert(catalogue);
     }
 
+    /// Adds our own agency, whose key may have changed without the store being updated. Returns
+    /// whether it has.
+    pub(super) fn register_own(&mut self, agency: Agency, federation: &FederationId) -> bool {
+        let id = agency.id();
+        self.begin(Catalogue::new(agency.clone()));
+
+        let is_rekeyed =
+            self.get(&id).is_some_and(|stored| agency.preferred(&stored.agency).is_gt());
+        if is_rekeyed && let Some(catalogue) = self.change(&id) {
+            catalogue.rekey(agency, federation);
+        }
+        is_rekeyed
+    }
+
     /// Replaces a catalogue with the one that the store has just committed, and returns the old
     /// one.
-    pub(super) fn committed(&mut self, catalogue: Catalogue) -> Option<Catalogue> {
+    pub(super) fn replace_with_committed(&mut self, catalogue: Catalogue) -> Option<Catalogue> {
         self.unsaved.remove(&catalogue.id());
         self.clear_digests();
         self.known.insert(catalogue.id(), catalogue)
@@ -83,7 +107,7 @@ impl Catalogues {
 
     /// Returns a catalogue for a change that need not be saved because it is rediscovered after a
     /// restart, such as a claimed head. Readers of the store do not see it.
-    pub(super) fn note(&mut self, agency: &AgencyId) -> Option<&mut Catalogue> {
+    pub(super) fn change_unsaved(&mut self, agency: &AgencyId) -> Option<&mut Catalogue> {
         self.clear_digests();
         self.known.get_mut(agency)
     }

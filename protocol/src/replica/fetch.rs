@@ -11,14 +11,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::announce::read_record;
 use super::heads::{Channel, Judgement};
-use super::repair::{Repair, positions_of};
-use super::{Replica, Sabotage};
+use super::repair::{Repair, set_size};
+use super::{Peer, Replica, Sabotage};
 use crate::catalogue::Catalogue;
 use crate::head::Head;
 use crate::id::{AgencyId, EntityId, NodeId};
 use crate::limits::{
     PULLS_MAX, RECORDS_PER_AGENCY_MAX, REPAIR_POSITIONS_MAX, REPAIRS_MAX, REPAIRS_PER_PEER_MAX,
-    REQUESTS_PER_PEER_MAX, SOURCES_PER_AGENCY_MAX,
+    SOURCES_PER_AGENCY_MAX,
 };
 use crate::record::{Position, Record};
 use crate::store::{Batch, Standing, Store};
@@ -27,7 +27,6 @@ use crate::wire::{Page, Request};
 
 use super::quota::NEVER;
 use super::reconcile::{Purpose, Step};
-use super::verify::SiftedRecords;
 
 /// The initial and maximum backoff when a source has nothing newer than we do. The source is
 /// usually fetching the same records at that moment.
@@ -65,8 +64,8 @@ pub(super) struct Fetch {
     /// Whether the agency's head exceeds its quota, so that waiting alone will not help.
     is_parked: bool,
     /// The number of consecutive times that the sources had nothing.
-    waits: u32,
-    /// The sources that have had nothing since `waits` last grew.
+    backoff_count: u32,
+    /// The sources that have had nothing since `backoff_count` last grew.
     tried: u32,
     /// Whether reconciliation found this change, which suggests that gossip has missed others too.
     found_by_round: bool,
@@ -88,55 +87,93 @@ impl Fetch {
 
     /// Lets a peer replace the source that failed last in a full list, and be tried soon.
     fn replace_source(&mut self, peer: NodeId) {
-        let spare = self.sources.iter().rposition(|source| self.origin != Some(*source));
-        let Some(spare) = spare else { return };
+        // Sources that fail move to the end of the list. The origin always keeps its place.
+        let Some(replaced_index) =
+            self.sources.iter().rposition(|source| self.origin != Some(*source))
+        else {
+            return;
+        };
 
         let is_origin = self.origin == Some(peer);
-        let has_spare_failed = self.waits > 0 && spare > self.untried;
-        if is_origin || has_spare_failed {
-            self.sources.remove(spare);
-            // The first source may have a request in flight.
-            self.untried = (self.untried + 1).min(spare);
+        let has_replaced_source_failed = self.backoff_count > 0 && replaced_index > self.untried;
+        if is_origin || has_replaced_source_failed {
+            self.sources.remove(replaced_index);
+            // The peer goes behind the first source, which may have a request in flight, and behind
+            // the other untried ones.
+            self.untried = (self.untried + 1).min(replaced_index);
             self.sources.insert(self.untried, peer);
         }
     }
 
     /// Moves on to the next source, after an exponential backoff.
-    fn wait(&mut self, now: Timestamp) {
+    fn back_off(&mut self, now: Timestamp) {
         if !self.sources.is_empty() {
             self.sources.rotate_left(1);
         }
         self.untried = self.untried.saturating_sub(1);
 
-        let doubled = |initial: Duration, times: u32, max: Duration| {
-            initial.saturating_mul(1_u32.checked_shl(times).unwrap_or(u32::MAX)).min(max)
-        };
-        let wait = match self.waits.checked_sub(WAITS_UNTIL_WITHHELD) {
-            None => doubled(WAIT_MIN, self.waits, WAIT_MAX),
-            Some(withheld_waits) => doubled(WAIT_MAX, withheld_waits + 1, WITHHELD_WAIT_MAX),
-        };
-
         // Most of a hub's sources are leaves that know only the head, so all are tried in one backoff.
-        let sources = if self.is_withheld() { 1 } else { self.sources.len().max(1) };
-        let sources = u32::try_from(sources).unwrap_or(u32::MAX);
-        self.retry_at = now.after(wait / sources);
+        let tries_per_backoff = if self.is_withheld() { 1 } else { self.sources.len().max(1) };
+        let tries_per_backoff = u32::try_from(tries_per_backoff).unwrap_or(u32::MAX);
+        self.retry_at = now.after(self.backoff() / tries_per_backoff);
 
-        self.tried = (self.tried + 1) % sources;
+        self.tried = (self.tried + 1) % tries_per_backoff;
         let has_tried_all = self.tried == 0;
         if has_tried_all {
-            self.waits = (self.waits + 1).min(2 * WAITS_UNTIL_WITHHELD);
+            self.backoff_count = (self.backoff_count + 1).min(2 * WAITS_UNTIL_WITHHELD);
+        }
+    }
+
+    /// Returns the current backoff, which has a higher limit once the records count as withheld.
+    fn backoff(&self) -> Duration {
+        if self.is_withheld() {
+            let doublings = self.backoff_count - WAITS_UNTIL_WITHHELD + 1;
+            doubled(WAIT_MAX, doublings).min(WITHHELD_WAIT_MAX)
+        } else {
+            doubled(WAIT_MIN, self.backoff_count).min(WAIT_MAX)
+        }
+    }
+
+    /// Records that `peer` has advertised the claimed head.
+    fn offer_source(&mut self, peer: NodeId, now: Timestamp) {
+        // The claimed head may now be within the quota.
+        self.is_parked = false;
+
+        let is_source = self.sources.contains(&peer);
+        if !is_source && self.sources.len() < SOURCES_PER_AGENCY_MAX {
+            self.sources.push(peer);
+            self.reset_backoff();
+            return;
+        }
+
+        // The peer may have obtained the withheld records since.
+        self.retry_at = self.retry_at.min(now.after(WAIT_MAX));
+        if !is_source {
+            self.replace_source(peer);
+        }
+    }
+
+    /// Delays the fetch until its agency's quota allows it, or parks it if waiting will not help.
+    fn wait_for_quota(&mut self, allowed_at: Timestamp) {
+        self.is_parked = allowed_at == NEVER;
+        if !self.is_parked {
+            self.retry_at = allowed_at;
         }
     }
 
     /// Returns whether no source has delivered anything for minutes.
     pub(super) fn is_withheld(&self) -> bool {
-        self.waits >= WAITS_UNTIL_WITHHELD
+        self.backoff_count >= WAITS_UNTIL_WITHHELD
     }
 
-    fn progressed(&mut self) {
-        self.waits = 0;
+    fn reset_backoff(&mut self) {
+        self.backoff_count = 0;
         self.retry_at = Timestamp::default();
     }
+}
+
+fn doubled(duration: Duration, times: u32) -> Duration {
+    duration.saturating_mul(1_u32.checked_shl(times).unwrap_or(u32::MAX))
 }
 
 /// All fetches in progress.
@@ -204,8 +241,8 @@ impl Fetches {
 
         let peer_repairs = repairs().filter(|repair| repair.peer == peer).count();
         let positions: u64 = repairs().map(Repair::positions).sum();
-        let has_room = positions.saturating_add(positions_of(head)) <= REPAIR_POSITIONS_MAX;
-        has_room && peer_repairs < REPAIRS_PER_PEER_MAX && repairs().count() < REPAIRS_MAX
+        let fits_in_memory = positions.saturating_add(set_size(head)) <= REPAIR_POSITIONS_MAX;
+        fits_in_memory && peer_repairs < REPAIRS_PER_PEER_MAX && repairs().count() < REPAIRS_MAX
     }
 
     /// Delays a fetch because of a local limit, without counting it against the sources.
@@ -217,7 +254,7 @@ impl Fetches {
     /// it gives up records that it has lost, so those of its new head are likely to exist.
     pub(super) fn retry_withheld(&mut self, agency: &AgencyId) {
         if self.get(agency).is_some_and(Fetch::is_withheld) {
-            self.change(agency, Fetch::progressed);
+            self.change(agency, Fetch::reset_backoff);
         }
     }
 
@@ -232,7 +269,7 @@ impl Fetches {
     }
 
     /// Records that a request for an agency has been answered or has failed.
-    pub(super) fn settled(&mut self, agency: &AgencyId, id: u64) {
+    pub(super) fn settle_request(&mut self, agency: &AgencyId, id: u64) {
         if self.awaits(agency, id) {
             self.change(agency, |fetch| fetch.in_flight = None);
         }
@@ -255,7 +292,7 @@ impl Fetches {
             }
         }
         for agency in without_sources {
-            self.change(&agency, |fetch| fetch.wait(now));
+            self.change(&agency, |fetch| fetch.back_off(now));
         }
     }
 
@@ -270,11 +307,14 @@ impl Fetches {
 
     /// Returns when the next fetch is due, which is immediately if some were not tried.
     pub(super) fn next_after(&self, now: Timestamp) -> Option<Timestamp> {
-        let later = now.after(Duration::from_millis(1));
+        let next_instant = now.after(Duration::from_millis(1));
         if self.has_more {
-            return Some(later);
+            return Some(next_instant);
         }
-        self.due.range((later, AgencyId::from_bytes([0; 32]))..).next().map(|(at, _)| *at)
+        self.due
+            .range((next_instant, AgencyId::from_bytes([0; 32]))..)
+            .next()
+            .map(|(due_at, _)| *due_at)
     }
 
     /// Returns the next due fetch after the one that was tried last.
@@ -291,32 +331,16 @@ impl Fetches {
 impl<S: Store> Replica<S> {
     /// Records `peer` as a source of records that we may lack for `agency`.
     pub(super) fn add_source(&mut self, agency: AgencyId, peer: NodeId) {
-        let is_claimed = self.catalogues.get(&agency).is_some_and(|held| held.claimed.is_some());
+        let is_claimed = self.catalogues.claimed_head(&agency).is_some();
         if !is_claimed || self.is_blocked(&agency) {
             return;
         }
 
         // Start even if the peer has disconnected, because others may have the records.
         self.fetches.begin(agency);
-        if !self.peers.contains_key(&peer) {
-            return;
+        if self.peers.contains_key(&peer) {
+            self.fetches.change(&agency, |fetch| fetch.offer_source(peer, self.now));
         }
-
-        let soon = self.now.after(WAIT_MAX);
-        self.fetches.change(&agency, |fetch| {
-            // The claimed head may now be within the quota.
-            fetch.is_parked = false;
-            if fetch.sources.contains(&peer) || fetch.sources.len() >= SOURCES_PER_AGENCY_MAX {
-                // The peer may have obtained the withheld records since.
-                fetch.retry_at = fetch.retry_at.min(soon);
-                if !fetch.sources.contains(&peer) {
-                    fetch.replace_source(peer);
-                }
-            } else {
-                fetch.sources.push(peer);
-                fetch.progressed();
-            }
-        });
     }
 
     /// Records `peer` as the first source of an agency's new claimed head.
@@ -337,9 +361,8 @@ impl<S: Store> Replica<S> {
     pub(super) fn advance_fetches(&mut self) {
         self.fetches.has_more = false;
         // A leaf's two hubs never fill all pulls. It would wake every millisecond while they are busy.
-        if self.fetches.due.len() >= TRIES_MAX
-            && self.peers.values().all(|peer| peer.in_flight >= REQUESTS_PER_PEER_MAX)
-        {
+        let has_backlog = self.fetches.due.len() >= TRIES_MAX;
+        if has_backlog && !self.peers.values().any(Peer::has_request_slot) {
             return;
         }
 
@@ -351,15 +374,9 @@ impl<S: Store> Replica<S> {
             let allowed_at = self.may_fetch_at(&agency);
             if allowed_at <= self.now {
                 self.advance_fetch(agency);
-                continue;
+            } else {
+                self.fetches.change(&agency, |fetch| fetch.wait_for_quota(allowed_at));
             }
-
-            self.fetches.change(&agency, |fetch| {
-                fetch.is_parked = allowed_at == NEVER;
-                if !fetch.is_parked {
-                    fetch.retry_at = allowed_at;
-                }
-            });
         }
         self.fetches.has_more = true;
     }
@@ -374,24 +391,20 @@ impl<S: Store> Replica<S> {
 
         let Some(fetch) = self.fetches.get(&agency) else { return };
         let Some(catalogue) = self.catalogues.get(&agency) else { return };
-        let has_room = |peer: &NodeId| {
-            self.peers.get(peer).is_some_and(|peer| peer.in_flight < REQUESTS_PER_PEER_MAX)
-        };
-        let (peer, step, request) = match &fetch.repair {
+        let has_request_slot =
+            |peer: &NodeId| self.peers.get(peer).is_some_and(Peer::has_request_slot);
+
+        let (peer, step, request) = if let Some(repair) = &fetch.repair {
             // Invalid records must be discarded first, or finding them would take a full fetch.
-            Some(_) if !catalogue.is_checked() => return,
-            Some(repair) if has_room(&repair.peer) => {
-                let (step, request) = repair.request(agency);
-                (repair.peer, step, request)
+            if !catalogue.is_checked() || !has_request_slot(&repair.peer) {
+                return;
             }
-            Some(_) => return,
-            None => match fetch.sources.iter().copied().find(has_room) {
-                Some(peer) => {
-                    let after = catalogue.cursor;
-                    (peer, Step::Page { after }, Request::Since { agency, after })
-                }
-                None => return,
-            },
+            let (step, request) = repair.request(agency);
+            (repair.peer, step, request)
+        } else {
+            let Some(peer) = fetch.sources.iter().copied().find(has_request_slot) else { return };
+            let after = catalogue.cursor;
+            (peer, Step::Page { after }, Request::Since { agency, after })
         };
 
         let id = self.send_request(peer, Purpose::Catalogue(agency, step), request);
@@ -404,54 +417,64 @@ impl<S: Store> Replica<S> {
     pub(super) fn on_page(
         &mut self,
         peer: NodeId,
-        (agency, after): (AgencyId, Position),
+        agency: AgencyId,
+        after: Position,
         page: Page,
     ) -> Result<(), S::Error> {
-        if self.catalogues.get(&agency).is_none_or(|held| held.cursor != after) {
+        let follows_cursor =
+            self.catalogues.get(&agency).is_some_and(|catalogue| catalogue.cursor == after);
+        if !follows_cursor {
             self.back_off(agency);
             return Ok(());
         }
 
-        let more = page.more;
-        let decoded = self.read_page(peer, (agency, after), page);
-        let Some((head, records)) = self.usable_response(peer, agency, decoded)? else {
+        let is_last_page = !page.more;
+        let decoded = self.read_page(peer, agency, after, page);
+        let Some((head, records)) = self.accept_response(peer, agency, decoded)? else {
             return Ok(());
         };
 
-        let Some(held) = self.catalogues.get(&agency).cloned() else { return Ok(()) };
-        let is_older = held.head.as_ref().is_some_and(|held| head.rank() <= held.rank());
-        // The held head is claimed again when records that were dropped are wanted back.
-        let is_wanted = held.claimed.as_ref() == Some(&head);
-        if is_older && !is_wanted && !self.has(Sabotage::AcceptOlderHeads) {
+        let Some(catalogue) = self.catalogues.get(&agency).cloned() else { return Ok(()) };
+        if is_outdated_head(&catalogue, &head) && !self.has(Sabotage::AcceptOlderHeads) {
             self.back_off(agency);
             return Ok(());
         }
 
         if !records.is_empty() {
-            self.fetches.change(&agency, Fetch::progressed);
+            self.fetches.change(&agency, Fetch::reset_backoff);
         }
-        let last_position = records.last().map_or(held.cursor, Record::position);
-        let SiftedRecords { good, bad } = self.sift(&held, records)?;
-
         // Only the last page can complete the head.
-        let target_head = (!more).then_some(&head);
+        let target_head = is_last_page.then_some(&head);
+        self.store_page(peer, &catalogue, records, target_head)
+    }
+
+    /// Stores the records of a page, and starts a repair if they do not complete `target_head`.
+    fn store_page(
+        &mut self,
+        peer: NodeId,
+        catalogue: &Catalogue,
+        records: Vec<Record>,
+        target_head: Option<&Head>,
+    ) -> Result<(), S::Error> {
+        let agency = catalogue.id();
+        let last_position = records.last().map_or(catalogue.cursor, Record::position);
+        let sifted = self.sift_records(catalogue, records)?;
+
+        // The head may commit to records with invalid signatures, so try with those first.
         if let Some(head) = target_head
-            && !bad.is_empty()
+            && !sifted.invalid.is_empty()
         {
-            // The head may commit to records with invalid signatures.
-            let bad = bad.into_iter().map(|record| (record, Standing::Quarantined));
-            let mut all: Vec<(Record, Standing)> = good.iter().cloned().chain(bad).collect();
-            all.sort_by_key(|(record, _)| record.position());
-            let (batch, is_complete) = self.prepare_batch(&held, all, last_position, Some(head))?;
+            let all_records = with_quarantined(&sifted.acceptable, sifted.invalid);
+            let (batch, is_complete) =
+                self.build_batch(catalogue, all_records, last_position, Some(head))?;
             if is_complete {
                 return self.commit_complete(peer, batch, head);
             }
         }
 
         let (mut batch, is_complete) =
-            self.prepare_batch(&held, good, last_position, target_head)?;
-        let Catalogue { live_count, withdrawal_count, .. } = batch.catalogue;
-        if live_count.saturating_add(withdrawal_count) > RECORDS_PER_AGENCY_MAX {
+            self.build_batch(catalogue, sifted.acceptable, last_position, target_head)?;
+        if batch.catalogue.record_count() > RECORDS_PER_AGENCY_MAX {
             // The peer gets no strike, because the agency signed all these records.
             self.back_off(agency);
             return Ok(());
@@ -463,7 +486,7 @@ impl<S: Store> Replica<S> {
         }
 
         // Keep the received records during the repair.
-        batch.catalogue.advance(head.position(), true);
+        batch.catalogue.advance_to_head(head);
         self.commit(batch, Some(peer))?;
         self.begin_repair(peer, agency, head.clone());
         Ok(())
@@ -485,39 +508,39 @@ impl<S: Store> Replica<S> {
 
     /// Returns a decoded page or map if the fetch can continue with it. Otherwise backs off, or
     /// gives the peer a strike if the response was invalid.
-    pub(super) fn usable_response<T>(
+    pub(super) fn accept_response<T>(
         &mut self,
         peer: NodeId,
         agency: AgencyId,
-        read: Result<Option<T>, String>,
+        decoded: Result<Option<T>, String>,
     ) -> Result<Option<T>, S::Error> {
         // If records had to be removed, the response no longer follows the cursor.
-        let is_overrun = self.cut_overrun()?;
-        match read {
-            Ok(Some(read)) if !is_overrun => return Ok(Some(read)),
+        let is_overrun = self.remove_overrun_records()?;
+        match decoded {
+            Ok(Some(decoded)) if !is_overrun => return Ok(Some(decoded)),
             Ok(_) => self.back_off(agency),
             Err(reason) => self.blame(peer, reason),
         }
         Ok(None)
     }
 
-    /// Returns the batch that adds the records up to `last`, and whether it completes `head`.
-    fn prepare_batch(
+    /// Returns the batch that adds the records up to `last_position`, and whether it completes `head`.
+    fn build_batch(
         &self,
-        held: &Catalogue,
+        stored: &Catalogue,
         put: Vec<(Record, Standing)>,
-        last: Position,
+        last_position: Position,
         head: Option<&Head>,
     ) -> Result<(Batch, bool), S::Error> {
-        let mut catalogue = held.clone();
+        let mut catalogue = stored.clone();
         let records: Vec<Record> = put.iter().map(|(record, _)| record.clone()).collect();
         let remove = self.remove_superseded(&mut catalogue, &records, head)?;
         for record in &records {
             catalogue.add(record);
         }
 
-        let is_checked = put.iter().all(|(_, standing)| *standing != Standing::Unverified);
-        catalogue.advance(last, is_checked);
+        let are_all_verified = put.iter().all(|(_, standing)| *standing != Standing::Unverified);
+        catalogue.advance(last_position, are_all_verified);
         let is_complete =
             head.is_some_and(|head| catalogue.completes(head) || self.has(Sabotage::SkipDigest));
         Ok((Batch { remove, put, ..Batch::of(catalogue, self.now) }, is_complete))
@@ -528,7 +551,8 @@ impl<S: Store> Replica<S> {
     fn read_page(
         &mut self,
         peer: NodeId,
-        (agency, after): (AgencyId, Position),
+        agency: AgencyId,
+        after: Position,
         page: Page,
     ) -> Result<Option<(Head, Vec<Record>)>, String> {
         let Some(head) = self.read_head(peer, agency, page.head)? else { return Ok(None) };
@@ -536,18 +560,18 @@ impl<S: Store> Replica<S> {
             return Err("an empty page that promises more".to_owned());
         }
 
-        let mut last = after;
+        let mut last_position = after;
         let mut records = Vec::with_capacity(page.records.len());
         for bytes in page.records {
             let record = read_record(&head, bytes)?;
-            if record.position() <= last && !self.has(Sabotage::TakeInSuperseded) {
+            if record.position() <= last_position && !self.has(Sabotage::TakeInSuperseded) {
                 return Err("a page whose records are not in order".to_owned());
             }
-            last = record.position();
+            last_position = record.position();
             records.push(record);
         }
 
-        distinct(&records)?;
+        check_distinct(&records)?;
         Ok(Some((head, records)))
     }
 
@@ -583,31 +607,31 @@ impl<S: Store> Replica<S> {
         head: Option<&Head>,
     ) -> Result<Vec<Position>, S::Error> {
         let agency = catalogue.id();
-        let mut positions = BTreeSet::new();
+        let mut obsolete_positions = BTreeSet::new();
         for record in records {
-            positions.extend(self.store.position(&agency, &record.entity())?);
-            positions.insert(record.position());
+            obsolete_positions.extend(self.store.position(&agency, &record.entity())?);
+            obsolete_positions.insert(record.position());
         }
 
+        // A head prunes the withdrawals up to its floor.
         let floor = head.map_or(0, |head| head.commitment().floor);
-        let held_floor = catalogue.head.as_ref().map_or(0, |head| head.commitment().floor);
-        if floor > held_floor {
-            positions.extend(self.store.withdrawals_through(&agency, floor)?);
+        if floor > catalogue.held_floor() {
+            obsolete_positions.extend(self.store.withdrawals_through(&agency, floor)?);
         }
 
-        let mut replaced = Vec::new();
-        for position in positions {
+        let mut removed_positions = Vec::new();
+        for position in obsolete_positions {
             if let Some(record) = self.store.record(&agency, position)? {
                 catalogue.remove(&record);
-                replaced.push(position);
+                removed_positions.push(position);
             }
         }
-        Ok(replaced)
+        Ok(removed_positions)
     }
 
     /// Makes `head` the current head of a catalogue whose records match it.
     pub(super) fn adopt_head(catalogue: &mut Catalogue, head: &Head) {
-        catalogue.advance(head.position(), true);
+        catalogue.advance_to_head(head);
         if catalogue.claimed.as_ref().is_some_and(|claimed| claimed.rank() <= head.rank()) {
             catalogue.claimed = None;
         }
@@ -619,13 +643,13 @@ impl<S: Store> Replica<S> {
         let now = self.now;
         self.fetches.change(&agency, |fetch| {
             fetch.repair = None;
-            fetch.wait(now);
+            fetch.back_off(now);
         });
     }
 
     /// Ends the fetch of a catalogue that has reached a head, unless a newer head is now claimed.
     pub(super) fn on_complete(&mut self, agency: AgencyId) {
-        if self.catalogues.get(&agency).is_some_and(|held| held.claimed.is_some()) {
+        if self.catalogues.claimed_head(&agency).is_some() {
             self.back_off(agency);
         } else {
             self.finish_fetch(agency);
@@ -640,8 +664,27 @@ impl<S: Store> Replica<S> {
     }
 }
 
+/// Returns whether a fetch towards `head` would gain nothing over the held head.
+fn is_outdated_head(catalogue: &Catalogue, head: &Head) -> bool {
+    let is_older = catalogue.head.as_ref().is_some_and(|held| head.rank() <= held.rank());
+    // The held head is claimed again when records that were dropped are wanted back.
+    let is_claimed = catalogue.claimed.as_ref() == Some(head);
+    is_older && !is_claimed
+}
+
+/// Returns all the records of a page in order of position, with the invalid ones quarantined.
+fn with_quarantined(
+    acceptable: &[(Record, Standing)],
+    invalid: Vec<Record>,
+) -> Vec<(Record, Standing)> {
+    let quarantined = invalid.into_iter().map(|record| (record, Standing::Quarantined));
+    let mut records: Vec<_> = acceptable.iter().cloned().chain(quarantined).collect();
+    records.sort_by_key(|(record, _)| record.position());
+    records
+}
+
 /// Checks that no two of `records` have the same entity or position, which is impossible in a set.
-pub(super) fn distinct(records: &[Record]) -> Result<(), String> {
+pub(super) fn check_distinct(records: &[Record]) -> Result<(), String> {
     let positions: BTreeSet<Position> = records.iter().map(Record::position).collect();
     if positions.len() < records.len() {
         return Err("two records at one position".to_owned());
@@ -661,10 +704,14 @@ mod tests {
     fn new_sources_replace_failed_ones_but_not_the_origin_unless_they_are_the_new_origin() {
         let peer = |number| NodeId::from_bytes([number; 32]);
         let origin = Some(peer(0));
-        let mut fetch =
-            Fetch { sources: (0..8).map(peer).collect(), origin, waits: 1, ..Fetch::default() };
+        let mut fetch = Fetch {
+            sources: (0..8).map(peer).collect(),
+            origin,
+            backoff_count: 1,
+            ..Fetch::default()
+        };
         // The origin fails and moves to the end, so peer 1 is the source in use.
-        fetch.wait(Timestamp::default());
+        fetch.back_off(Timestamp::default());
 
         // The first six of the crowd replace peers 2 to 7. They are untried, so the rest find no place.
         for newcomer in (8..200).map(peer) {

@@ -12,12 +12,14 @@
 //! Invariant: nothing is signed while the gate is closed. Records that only this node had are
 //! republished, unless the peers' newer catalogue supersedes them.
 
+use core::time::Duration;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::reconcile::Purpose;
 use super::rescue::Rescue;
 use super::{Event, Output, Own, Replica, Retirement, Sabotage};
 use crate::agency::Signer;
+use crate::catalogue::Catalogue;
 use crate::head::Head;
 use crate::id::{AgencyId, EntityId, HeadId, NodeId};
 use crate::limits::{
@@ -81,17 +83,17 @@ pub(super) struct Gate {
     /// Whether the driver has a backup's records, which it publishes once the gate is open.
     has_backup: bool,
     /// Peers with an outstanding request for their heads.
-    asked: BTreeSet<NodeId>,
+    requested_from: BTreeSet<NodeId>,
     /// Peers whose summaries have shown a newer head, and that have not reported their heads since.
     awaited: BTreeSet<NodeId>,
     /// When the first answer came that was enough, or the last one while they are too few.
-    first_answer: Option<Timestamp>,
+    first_answer_at: Option<Timestamp>,
     /// The newest head beyond ours that each peer has reported as the one that it holds.
     offered: BTreeMap<NodeId, Position>,
     /// How many such offers have restarted the patience.
     offers: usize,
     /// When some of our own records were last recovered, or newly offered.
-    progressed: Option<Timestamp>,
+    progressed_at: Option<Timestamp>,
     /// When the timeouts were last extended for sleep.
     woke_at: Option<Timestamp>,
     /// When to retry the peers that did not respond.
@@ -102,7 +104,7 @@ pub(super) struct Gate {
     salvaged: BTreeMap<EntityId, Record>,
     salvaged_bytes: usize,
     /// Whether our own agency has forked, which requires a new epoch.
-    forked: bool,
+    has_forked: bool,
 }
 
 impl Gate {
@@ -116,18 +118,18 @@ impl Gate {
             has_gone_back: false,
             is_risk_accepted: false,
             has_backup: false,
-            asked: BTreeSet::new(),
+            requested_from: BTreeSet::new(),
             awaited: BTreeSet::new(),
-            first_answer: None,
+            first_answer_at: None,
             offered: BTreeMap::new(),
             offers: 0,
-            progressed: None,
+            progressed_at: None,
             woke_at: None,
             retry_at: None,
             newest: Position::START,
             salvaged: BTreeMap::new(),
             salvaged_bytes: 0,
-            forked: false,
+            has_forked: false,
         }
     }
 
@@ -152,7 +154,7 @@ impl Gate {
     }
 
     pub(super) fn has_answer(&self) -> bool {
-        self.first_answer.is_some()
+        self.first_answer_at.is_some()
     }
 
     /// Returns whether the node knows that it has lost data, and nobody has accepted the risk.
@@ -168,19 +170,22 @@ impl Gate {
 
     /// Extends the timeouts by the time for which the machine slept past `due`. Several inputs may
     /// arrive before the overdue wake-up, and only the first one counts.
-    fn prolong(&mut self, due: Timestamp, now: Timestamp) {
-        let asleep = now.since(self.woke_at.map_or(due, |woke_at| woke_at.max(due)));
-        if asleep < ASLEEP {
+    fn extend_timeouts(&mut self, due: Timestamp, now: Timestamp) {
+        let asleep_since = self.woke_at.map_or(due, |woke_at| woke_at.max(due));
+        let time_asleep = now.since(asleep_since);
+        if time_asleep < ASLEEP {
             return;
         }
+
         self.woke_at = Some(now);
-        for at in [&mut self.first_answer, &mut self.progressed].into_iter().flatten() {
-            *at = at.after(asleep).min(now);
+        let timeout_starts = [&mut self.first_answer_at, &mut self.progressed_at];
+        for started_at in timeout_starts.into_iter().flatten() {
+            *started_at = started_at.after(time_asleep).min(now);
         }
     }
 
     fn forget(&mut self, peer: NodeId) {
-        self.asked.remove(&peer);
+        self.requested_from.remove(&peer);
     }
 }
 
@@ -229,7 +234,7 @@ impl<S: Store> Replica<S> {
         if let Some(own) = &mut self.own
             && own.gate.state == GateState::Confirming
         {
-            own.gate = Gate { forked: own.gate.forked, ..Gate::open() };
+            own.gate = Gate { has_forked: own.gate.has_forked, ..Gate::open() };
         }
     }
 
@@ -259,27 +264,33 @@ impl<S: Store> Replica<S> {
         let catalogue = self.catalogues.get(&own.signer.agency())?;
         let published = self.store.high_water().map_or(Position::START, |mark| mark.published);
         let newest_head = catalogue.claimed.as_ref().or(catalogue.head.as_ref());
-        let target = newest_head.map(Head::commitment).filter(|head| head.position >= published);
+        // A head from before the last publication does not show how many records there should be.
+        let target_head = newest_head.filter(|head| head.position() >= published);
         Some(Recovery {
             state: own.gate.state,
             answers: own.gate.answered.len(),
-            held: catalogue.head.as_ref().map_or(Position::START, Head::position),
+            held: catalogue.held_position(),
             newest: own.gate.newest.max(published),
             records: catalogue.live_count,
-            records_wanted: target.map(|head| head.live_count),
+            records_wanted: target_head.map(|head| head.commitment().live_count),
         })
     }
 
     /// Extends the gate's timeouts if the clock has jumped far past the requested wake-up time. The
     /// machine was probably asleep, so peers had no chance to respond.
     pub(super) fn compensate_for_sleep(&mut self) {
-        if self.own.as_ref().is_none_or(|own| own.gate.is_open()) {
+        if !self.is_gate_closed() {
             return;
         }
         let due = self.wake_at();
         if let Some(own) = &mut self.own {
-            own.gate.prolong(due, self.now);
+            own.gate.extend_timeouts(due, self.now);
         }
+    }
+
+    /// Returns whether this node publishes for an agency, and may not sign at the moment.
+    pub(super) fn is_gate_closed(&self) -> bool {
+        self.own.as_ref().is_some_and(|own| !own.gate.is_open())
     }
 
     /// Returns whether our own catalogue is behind a head that was signed earlier.
@@ -291,21 +302,25 @@ impl<S: Store> Replica<S> {
     pub(super) fn request_own_head(&mut self, peer: NodeId) {
         let Some(own) = self.own.as_mut().filter(|own| !own.gate.is_open()) else { return };
         let agency = own.signer.agency();
-        if own.gate.asked.insert(peer) {
+        if own.gate.requested_from.insert(peer) {
             self.send_request(peer, Purpose::OwnHead, Request::Heads { agencies: vec![agency] });
         }
     }
 
     /// Delays the confirmation until a peer has reported its heads, if its summary shows that our agency
     /// has signed beyond the held head. A summary is not signed, so the delay is limited.
-    pub(super) fn await_if_newer_own(&mut self, peer: NodeId, agency: &AgencyId, shown: Position) {
+    pub(super) fn await_if_newer_own(
+        &mut self,
+        peer: NodeId,
+        agency: &AgencyId,
+        shown_position: Position,
+    ) {
         let Some(own) = self.own.as_mut().filter(|own| own.signer.agency() == *agency) else {
             return;
         };
-        let held = self.catalogues.get(agency).and_then(|catalogue| catalogue.head.as_ref());
-        if own.gate.state == GateState::Confirming
-            && held.is_none_or(|held| shown > held.position())
-        {
+        let held_head = self.catalogues.held_head(agency);
+        let is_newer = held_head.is_none_or(|held| shown_position > held.position());
+        if is_newer && own.gate.state == GateState::Confirming {
             own.gate.awaited.insert(peer);
             own.gate.answered.remove(&peer);
             self.request_own_head(peer);
@@ -316,7 +331,8 @@ impl<S: Store> Replica<S> {
     pub(super) fn retry_own_head(&mut self) {
         let now = self.now;
         let Some(own) = self.own.as_mut().filter(|own| !own.gate.is_open()) else { return };
-        if own.gate.retry_at.take_if(|at| *at <= now).is_none() {
+        let is_due = own.gate.retry_at.take_if(|retry_at| *retry_at <= now).is_some();
+        if !is_due {
             return;
         }
 
@@ -330,11 +346,11 @@ impl<S: Store> Replica<S> {
 
     /// Handles a peer's heads for our own agency.
     pub(super) fn on_own_head(&mut self, peer: NodeId, heads: Vec<AgencyHead>) {
-        let own = self.own_agency();
-        let is_foreign = |entry: &AgencyHead| {
-            Head::decode(entry.head.clone()).map_or(true, |head| Some(head.agency()) != own)
+        let own_agency = self.own_agency();
+        let is_own_head = |entry: &AgencyHead| {
+            Head::decode(entry.head.clone()).is_ok_and(|head| Some(head.agency()) == own_agency)
         };
-        if heads.iter().any(is_foreign) {
+        if !heads.iter().all(is_own_head) {
             self.blame(peer, "another agency's head than the one asked for");
             return;
         }
@@ -345,9 +361,9 @@ impl<S: Store> Replica<S> {
         }
 
         // The peer may show only a thief's head, which starts no recovery.
-        if let Some(agency) = own
+        if self.is_gate_closed()
+            && let Some(agency) = own_agency
             && let Some(position) = self.missed_retirement()
-            && self.own.as_ref().is_some_and(|own| !own.gate.is_open())
         {
             self.recover_if_own(agency, position);
         }
@@ -362,8 +378,8 @@ impl<S: Store> Replica<S> {
         gate.forget(peer);
         gate.awaited.remove(&peer);
         gate.answered.insert(peer);
-        if !had_enough || gate.first_answer.is_none() {
-            gate.first_answer = Some(now);
+        if !had_enough || gate.first_answer_at.is_none() {
+            gate.first_answer_at = Some(now);
         }
     }
 
@@ -374,15 +390,18 @@ impl<S: Store> Replica<S> {
             return;
         }
         let now = self.now;
-        let held = self.own_catalogue().and_then(|own| own.head.as_ref()).map(Head::rank);
+        let is_beyond_held = self.own_head().is_none_or(|held| offer.rank() > held.rank());
         let Some(Own { gate, .. }) = &mut self.own else { return };
+        if gate.is_open() || gate.offers >= OFFERS_MAX {
+            return;
+        }
 
-        let is_beyond_held = Some(offer.rank()) > held;
-        let is_beyond_last_offer = gate.offered.get(&peer) < Some(&offer.position());
-        if is_beyond_held && is_beyond_last_offer && !gate.is_open() && gate.offers < OFFERS_MAX {
+        let is_beyond_last_offer =
+            gate.offered.get(&peer).is_none_or(|last| offer.position() > *last);
+        if is_beyond_held && is_beyond_last_offer {
             gate.offered.insert(peer, offer.position());
             gate.offers += 1;
-            gate.progressed = Some(now);
+            gate.progressed_at = Some(now);
         }
     }
 
@@ -395,10 +414,11 @@ impl<S: Store> Replica<S> {
 
     /// Schedules a retry after a request for our own heads has failed or the peer has disconnected.
     pub(super) fn on_own_head_failed(&mut self, peer: NodeId) {
-        let at = self.now.after(self.chance.jittered(RECONCILE_RETRY));
+        let retry_at = self.now.after(self.chance.jittered(RECONCILE_RETRY));
         if let Some(own) = self.own.as_mut().filter(|own| !own.gate.is_open()) {
             own.gate.forget(peer);
-            own.gate.retry_at = Some(own.gate.retry_at.map_or(at, |planned| planned.min(at)));
+            own.gate.retry_at =
+                Some(own.gate.retry_at.map_or(retry_at, |planned| planned.min(retry_at)));
         }
     }
 
@@ -426,9 +446,9 @@ impl<S: Store> Replica<S> {
 
     /// Records a fork if `agency` is our own. Its next head will be in a new epoch, which resolves
     /// the fork.
-    pub(super) fn own_forked(&mut self, agency: AgencyId) {
+    pub(super) fn note_fork_if_own(&mut self, agency: AgencyId) {
         if let Some(own) = self.own.as_mut().filter(|own| own.signer.agency() == agency) {
-            own.gate.forked = true;
+            own.gate.has_forked = true;
         }
     }
 
@@ -441,17 +461,18 @@ impl<S: Store> Replica<S> {
             return Ok(());
         }
 
-        own.gate.progressed = Some(self.now);
-        let put: BTreeMap<EntityId, &Record> =
+        own.gate.progressed_at = Some(self.now);
+        let added_by_entity: BTreeMap<EntityId, &Record> =
             batch.put.iter().map(|(record, _)| (record.entity(), record)).collect();
         for position in &batch.remove {
             let Some(record) = self.store.record(&agency, *position)? else { continue };
-            let replacement = put.get(&record.entity());
-            if replacement.is_some_and(|replacement| !order.is_later(&record, replacement)) {
-                continue;
-            }
+            let replacement = added_by_entity.get(&record.entity());
+            let is_superseded =
+                replacement.is_some_and(|replacement| !order.is_later(&record, replacement));
             // A peer sent this record, and a higher head lacks it, so it may be a thief's.
-            if record.key_index() < own.signer.key_index && *position > own.stored_through {
+            let may_be_forged =
+                record.key_index() < own.signer.key_index && *position > own.stored_through;
+            if is_superseded || may_be_forged {
                 continue;
             }
 
@@ -465,16 +486,18 @@ impl<S: Store> Replica<S> {
     }
 
     /// Returns when the gate must next be checked.
-    pub(super) fn gate_at(&self) -> Option<Timestamp> {
+    pub(super) fn next_gate_check_at(&self) -> Option<Timestamp> {
         let gate = &self.own.as_ref()?.gate;
         if gate.is_open() {
             return None;
         }
 
-        let deadline = |at: Timestamp, wait| Some(at.after(wait)).filter(|at| *at > self.now);
-        let settled_at = gate.first_answer.and_then(|at| deadline(at, RECOVERY_SETTLE));
-        let timeout_at = gate.last_progress().and_then(|at| deadline(at, RECOVERY_PATIENCE));
-        [gate.retry_at, settled_at, timeout_at].into_iter().flatten().min()
+        let settled_at = gate.first_answer_at.map(|answered_at| answered_at.after(RECOVERY_SETTLE));
+        let timeout_at =
+            gate.last_progress().map(|progress_at| progress_at.after(RECOVERY_PATIENCE));
+        let future_deadlines =
+            [settled_at, timeout_at].into_iter().flatten().filter(|deadline| *deadline > self.now);
+        future_deadlines.chain(gate.retry_at).min()
     }
 
     /// Opens the gate once enough peers have responded and all obtainable records have arrived.
@@ -488,120 +511,138 @@ impl<S: Store> Replica<S> {
         let Some(own) = self.own.as_ref() else { return Ok(()) };
         let gate = &own.gate;
         let agency = own.signer.agency();
-        if gate.is_open() {
-            // Our own agency has forked, and only a new epoch supersedes both branches.
-            if gate.forked {
-                let newest = gate.newest;
-                self.replace_gate(Gate::open());
-                return self.begin_epoch(agency, newest);
+        match gate.state {
+            // Only a new epoch supersedes both branches of a fork.
+            GateState::Open if gate.has_forked => {
+                let previous_gate = self.replace_gate(Gate::open());
+                self.begin_epoch(agency, previous_gate.newest)
             }
-            return Ok(());
-        }
-
-        let Some(first_answer_at) = gate.first_answer else { return Ok(()) };
-        if !self.has_enough_answers() {
-            return Ok(());
-        }
-
-        let is_settled = gate.answered.len() >= RECOVERY_ANSWERS
-            || first_answer_at.after(RECOVERY_SETTLE) <= self.now;
-        if gate.state == GateState::Confirming {
-            let all_answered = self.peers.keys().all(|peer| gate.answered.contains(peer));
-            // An awaited peer has shown a newer head in its summaries, but has not sent it yet.
-            let is_waiting =
-                !gate.awaited.is_empty() && self.now < first_answer_at.after(RECOVERY_PATIENCE);
-            if (is_settled || all_answered) && !is_waiting {
-                let forked = gate.forked;
-                self.replace_gate(Gate { forked, ..Gate::open() });
-                return self.heartbeat_if_due();
+            GateState::Confirming if self.is_confirmed(gate) => {
+                let has_forked = gate.has_forked;
+                self.replace_gate(Gate { has_forked, ..Gate::open() });
+                self.heartbeat_if_due()
             }
-            return Ok(());
+            GateState::Recovering
+                if self.has_heard_enough_peers(gate) && self.is_recovered()? =>
+            {
+                self.finish_recovery(agency)
+            }
+            GateState::Open | GateState::Confirming | GateState::Recovering => Ok(()),
+        }
+    }
+
+    /// Returns whether the peers have confirmed that our agency has signed nothing newer.
+    fn is_confirmed(&self, gate: &Gate) -> bool {
+        if !gate.has_answer() || !self.has_enough_answers() {
+            return false;
         }
 
-        if is_settled && self.is_recovered()? { self.finish_recovery(agency) } else { Ok(()) }
+        let have_all_answered = self.peers.keys().all(|peer| gate.answered.contains(peer));
+        // An awaited peer has shown a newer head in its summaries, but has not sent it yet.
+        let awaits_newer_head =
+            !gate.awaited.is_empty() && !gate.has_waited(RECOVERY_PATIENCE, self.now);
+        (gate.is_settled(self.now) || have_all_answered) && !awaits_newer_head
+    }
+
+    /// Returns whether a recovery need not wait for further peers to answer.
+    fn has_heard_enough_peers(&self, gate: &Gate) -> bool {
+        gate.has_answer() && self.has_enough_answers() && gate.is_settled(self.now)
     }
 
     /// Returns whether a recovery has all the records that it can get.
     fn is_recovered(&self) -> Result<bool, S::Error> {
-        let Some((own, catalogue)) = self.own.as_ref().zip(self.own_catalogue()) else {
-            return Ok(false);
-        };
-        let has_waited = |since: Option<Timestamp>, wait| {
-            since.is_some_and(|since: Timestamp| since.after(wait) <= self.now)
-        };
-        let has_timed_out = has_waited(own.gate.last_progress(), RECOVERY_PATIENCE);
-
+        let Some(own) = &self.own else { return Ok(false) };
+        let Some(catalogue) = self.own_catalogue() else { return Ok(false) };
         let Some(head) = &catalogue.head else {
-            // The peers have been restored too. They would also show nothing to a non-member.
-            let may_rely_on_backup = own.gate.has_backup && self.belongs();
-            if may_rely_on_backup && catalogue.claimed.is_none() && !own.rescue.has_records() {
-                let is_settled = has_waited(own.gate.first_answer, RECOVERY_SETTLE);
-                return Ok(is_settled && catalogue.bytes == 0 && !self.is_rescuing());
-            }
-            // The peers may have our records only in a thief's catalogue.
-            return Ok(catalogue.bytes == 0 && own.rescue.has_records() && has_timed_out);
+            return Ok(self.is_recovered_without_head(own, catalogue));
         };
 
         let has_all_records = catalogue.claimed.is_none()
             && catalogue.is_checked()
             && head.position() >= self.store.high_water()?.published
             && self.missed_retirement().is_none();
-        Ok(catalogue.fulfils(head) && (has_all_records || has_timed_out))
+        Ok(catalogue.fulfils(head) && (has_all_records || own.gate.has_timed_out(self.now)))
     }
 
-    /// Raises the published mark to a head that recovery has fetched. The mark is then beyond what was
-    /// reserved, which tells the next start that the recovery has not ended.
+    /// Returns whether a recovery may end although it has completed no head.
+    fn is_recovered_without_head(&self, own: &Own, catalogue: &Catalogue) -> bool {
+        let is_partly_fetched = catalogue.bytes > 0;
+        if is_partly_fetched {
+            return false;
+        }
+        // The peers may have our records only in a thief's catalogue.
+        if own.rescue.has_records() {
+            return own.gate.has_timed_out(self.now);
+        }
+
+        // The peers have been restored too. They would also show nothing to a non-member.
+        let may_rely_on_backup = own.gate.has_backup && self.belongs();
+        let have_peers_nothing = catalogue.claimed.is_none() && !self.is_rescuing();
+        may_rely_on_backup && have_peers_nothing && own.gate.has_waited(RECOVERY_SETTLE, self.now)
+    }
+
+    /// Raises the published mark to a head that recovery has fetched.
     fn mark_recovered_head(&mut self) -> Result<(), S::Error> {
         if !self.is_recovering() {
             return Ok(());
         }
-        let head = self.own_catalogue().and_then(|own| own.head.as_ref());
-        let held = head.map_or(Position::START, Head::position);
-        let mark = self.store.high_water()?;
-        if held > mark.reserved.max(mark.published) {
-            self.store.set_high_water(HighWater { published: held, ..mark })?;
+        let held_position = self.own_position();
+        let high_water = self.store.high_water()?;
+        // A published mark beyond the reserved one tells the next start that recovery has not ended.
+        if held_position > high_water.reserved.max(high_water.published) {
+            self.store.set_high_water(HighWater { published: held_position, ..high_water })?;
         }
         Ok(())
     }
 
     /// Ends recovery: starts a new epoch and republishes the records that only this node had.
     pub(super) fn finish_recovery(&mut self, agency: AgencyId) -> Result<(), S::Error> {
-        let is_claimed = self.catalogues.get(&agency).is_some_and(|own| own.claimed.is_some());
-        if is_claimed && let Some(own) = self.catalogues.change(&agency) {
-            own.claimed = None;
+        let had_unfetched_head = self.catalogues.claimed_head(&agency).is_some();
+        if had_unfetched_head && let Some(catalogue) = self.catalogues.change(&agency) {
+            catalogue.claimed = None;
             self.fetches.remove(&agency);
         }
 
-        let gate = self.replace_gate(Gate::open());
-        let head = self.catalogues.get(&agency).and_then(|catalogue| catalogue.head.as_ref());
-        let is_doubtful = head.is_some_and(|head| self.is_doubtful(head));
-        let held = head.map_or(Position::START, Head::position);
-        if let Some(own) = &mut self.own {
-            let has_fetched = own.rescue.resume_at(held);
-            own.has_doubtful_records |= has_fetched && is_doubtful;
-            own.stored_through = held;
-        }
-        self.begin_epoch(agency, gate.newest)?;
+        let closed_gate = self.replace_gate(Gate::open());
+        self.resume_from_held_head();
+        self.begin_epoch(agency, closed_gate.newest)?;
+        let restated = self.republish_salvaged(agency, closed_gate.salvaged)?;
 
-        let mut records = gate.salvaged;
-        let order = self.record_order();
-        for rescued in self.take_rescued().into_values() {
-            order.keep_later(&mut records, rescued);
-        }
-        let statements = self.statements_to_republish(&agency, records)?;
-        let restated = if statements.is_empty() { 0 } else { self.republish(statements)? };
-
-        if restated == 0 && is_claimed {
+        if restated == 0 && had_unfetched_head {
             // No peer has the records of the claimed head. Supersede it with a head in the new
             // epoch, or peers would keep presenting it.
             self.heartbeat()?;
         }
         self.heartbeat_if_due()?;
 
-        let head = self.catalogues.get(&agency).and_then(|catalogue| catalogue.head.as_ref());
-        let position = head.map_or(Position::START, Head::position);
+        let position = self.own_position();
         self.outputs.push(Output::Event(Event::Recovered { position, restated }));
         Ok(())
+    }
+
+    /// Records the head at which recovery has ended, and whether a thief could have signed it.
+    fn resume_from_held_head(&mut self) {
+        let held_position = self.own_position();
+        let may_be_forged = self.own_head().is_some_and(|head| self.may_be_forged_head(head));
+        if let Some(own) = &mut self.own {
+            let has_fetched = own.rescue.resume_at(held_position);
+            own.has_doubtful_records |= has_fetched && may_be_forged;
+            own.stored_through = held_position;
+        }
+    }
+
+    /// Republishes the salvaged and rescued records that nothing supersedes. Returns their number.
+    fn republish_salvaged(
+        &mut self,
+        agency: AgencyId,
+        mut records: BTreeMap<EntityId, Record>,
+    ) -> Result<usize, S::Error> {
+        let order = self.record_order();
+        for rescued in self.take_rescued().into_values() {
+            order.keep_later(&mut records, rescued);
+        }
+        let statements = self.statements_to_republish(&agency, records)?;
+        if statements.is_empty() { Ok(0) } else { self.republish(statements) }
     }
 
     /// Retires the signing key at the held head, and switches to another in a new epoch.
@@ -610,14 +651,14 @@ impl<S: Store> Replica<S> {
         agency: AgencyId,
         signer: Signer,
     ) -> Result<(), S::Error> {
-        let head = self.own_catalogue().and_then(|catalogue| catalogue.head.as_ref());
-        let held = head.map_or(Position::START, Head::position);
-        let retirement = Retirement::new(held, head.map_or(HeadId::NONE, Head::id));
+        let held_position = self.own_position();
+        let held_id = self.own_head().map_or(HeadId::NONE, Head::id);
+        let retirement = Retirement::new(held_position, held_id);
 
         if let Some(own) = &mut self.own {
             own.retired.insert(own.signer.key_index, retirement);
-            own.rescue = Rescue::after(held);
-            own.stored_through = held;
+            own.rescue = Rescue::after(held_position);
+            own.stored_through = held_position;
             own.signer = signer;
             own.gate = Gate::open();
             own.is_key_used_up = false;
@@ -638,18 +679,38 @@ impl<S: Store> Replica<S> {
         agency: AgencyId,
         newest: Position,
     ) -> Result<(), S::Error> {
-        let mark = self.store.high_water()?;
-        let cursor = self.catalogues.get(&agency).map_or(Position::START, |held| held.cursor);
-        let positions = [mark.reserved, mark.published, cursor, newest];
-        let epoch = positions.iter().map(|at| at.epoch).max().unwrap_or(0).saturating_add(1);
-        let seq = positions.iter().map(|at| at.seq).max().unwrap_or(0).saturating_add(EPOCH_GAP);
-        self.store.set_high_water(HighWater { reserved: Position { epoch, seq }, ..mark })
+        let high_water = self.store.high_water()?;
+        let cursor =
+            self.catalogues.get(&agency).map_or(Position::START, |catalogue| catalogue.cursor);
+        let used_positions = [high_water.reserved, high_water.published, cursor, newest];
+        let last_epoch = used_positions.iter().map(|position| position.epoch).max().unwrap_or(0);
+        let last_seq = used_positions.iter().map(|position| position.seq).max().unwrap_or(0);
+
+        let reserved = Position {
+            epoch: last_epoch.saturating_add(1),
+            seq: last_seq.saturating_add(EPOCH_GAP),
+        };
+        self.store.set_high_water(HighWater { reserved, ..high_water })
     }
 }
 
 impl Gate {
     /// Returns the time of the last progress, from which [`RECOVERY_PATIENCE`] is measured.
     fn last_progress(&self) -> Option<Timestamp> {
-        self.first_answer.max(self.progressed)
+        self.first_answer_at.max(self.progressed_at)
+    }
+
+    fn has_timed_out(&self, now: Timestamp) -> bool {
+        self.last_progress().is_some_and(|progress_at| progress_at.after(RECOVERY_PATIENCE) <= now)
+    }
+
+    /// Returns whether `wait` has passed since the first answer.
+    fn has_waited(&self, wait: Duration, now: Timestamp) -> bool {
+        self.first_answer_at.is_some_and(|answered_at| answered_at.after(wait) <= now)
+    }
+
+    /// Returns whether so many peers have answered, or so long ago, that the rest are not awaited.
+    fn is_settled(&self, now: Timestamp) -> bool {
+        self.answered.len() >= RECOVERY_ANSWERS || self.has_waited(RECOVERY_SETTLE, now)
     }
 }

@@ -5,6 +5,7 @@
 //! by a lower one. It stays known even if no peer delivers its records, and is sent to any peer
 //! that requests it. One honest peer is therefore enough to learn of newer data.
 
+use super::policy::AdvertisedHeads;
 use super::{Event, Output, Replica, Sabotage};
 use crate::agency::{Agency, AgencyError};
 use crate::catalogue::Catalogue;
@@ -13,7 +14,7 @@ use crate::fork::Fork;
 use crate::head::{Head, HeadError};
 use crate::id::{AgencyId, Digest, HeadId, NodeId, hash};
 use crate::limits::{CLOCK_SKEW_MAX, FORMER_HEADS_MAX, OWN_FORMER_HEADS_MAX};
-use crate::record::Position;
+
 use crate::store::{Batch, Store};
 use crate::wire::ForkProof;
 
@@ -48,58 +49,66 @@ impl Channel {
 }
 
 impl<S: Store> Replica<S> {
-    /// Processes an agency's key statements, and returns whether they belong to an overruled chain.
-    fn is_overruled(&mut self, id: AgencyId, statements: &[Vec<u8>]) -> Result<bool, String> {
-        let is_known = |replica: &Self| {
-            let held = replica.catalogues.get(&id).map(|held| &held.agency);
-            held.is_none_or(|held| held.has_stated(statements))
-        };
-        if is_known(self) {
-            return Ok(false); // The common case, which needs no copy.
+    /// Adopts an agency's key statements if they are preferred. Returns `false` if they belong to an
+    /// overruled chain.
+    fn follow_keys_unless_overruled(
+        &mut self,
+        agency: AgencyId,
+        statements: &[Vec<u8>],
+    ) -> Result<bool, String> {
+        if !self.has_unknown_statements(&agency, statements) {
+            return Ok(true); // The common case, which needs no copy.
         }
-        self.follow_keys(id, statements.to_vec())?;
-        Ok(!is_known(self))
+        self.follow_keys(agency, statements.to_vec())?;
+        Ok(!self.has_unknown_statements(&agency, statements))
+    }
+
+    fn has_unknown_statements(&self, agency: &AgencyId, statements: &[Vec<u8>]) -> bool {
+        self.catalogues
+            .get(agency)
+            .is_some_and(|catalogue| !catalogue.agency.has_stated(statements))
     }
 
     /// Adopts the key statements that come with a pinned head, if the known ones cannot verify it
     /// because the agency's key has changed since. Returns whether it did. In that case
     /// [`Replica::apply_pins`] applies the pin once the input has been handled.
     fn learn_pin_keys(&mut self, from: NodeId, statements: &[Vec<u8>], head: &Head) -> bool {
-        let id = head.agency();
-        let is_pin = matches!(self.admittance(&id), Admittance::Pinned(pin) if pin == head);
-        if !is_pin {
+        let agency = head.agency();
+        let is_pinned_head =
+            matches!(self.admittance(&agency), Admittance::Pinned(pin) if pin == head);
+        if !is_pinned_head {
             return false;
         }
-        let Some(held) = self.catalogues.get(&id) else { return false };
-        if head.verify(&held.agency, &self.federation).is_ok() {
+        let Some(catalogue) = self.catalogues.get(&agency) else { return false };
+        if head.verify(&catalogue.agency, &self.federation).is_ok() {
             return false;
         }
 
-        let Ok(theirs) = Agency::open(statements.to_vec()) else { return false };
+        let Ok(presented) = Agency::open(statements.to_vec()) else { return false };
         // Any chain of keys is accepted, because the council chose this head.
-        if theirs.id() != id || head.verify(&theirs, &self.federation).is_err() {
+        if presented.id() != agency || head.verify(&presented, &self.federation).is_err() {
             return false;
         }
 
-        if let Some(held) = self.catalogues.change(&id) {
-            held.rekey(theirs, &self.federation);
+        if let Some(catalogue) = self.catalogues.change(&agency) {
+            catalogue.rekey(presented, &self.federation);
         }
-        self.pins.insert(id, from);
+        self.pins.insert(agency, from);
         true
     }
 
     /// Applies the pins whose keys have just been learnt.
     pub(super) fn apply_pins(&mut self) -> Result<(), S::Error> {
-        for (id, from) in core::mem::take(&mut self.pins) {
-            if let Admittance::Pinned(head) = self.admittance(&id) {
+        for (agency, from) in core::mem::take(&mut self.pins) {
+            if let Admittance::Pinned(head) = self.admittance(&agency) {
                 let head = head.clone();
-                if self.is_blocked(&id) {
-                    self.keep_head_only(id)?;
+                if self.is_blocked(&agency) {
+                    self.keep_head_only(agency)?;
                 } else {
-                    self.pin(id, &head)?;
+                    self.pin(agency, &head)?;
                 }
-                self.add_source(id, from);
-                self.accounts.note_news();
+                self.add_source(agency, from);
+                self.accounts.note_new_data();
             }
         }
         Ok(())
@@ -129,10 +138,14 @@ impl<S: Store> Replica<S> {
         head: &Head,
         channel: Channel,
     ) -> Result<(), String> {
-        let known = self.catalogues.get(&head.agency()).map(|held| held.agency.statements());
+        if channel != Channel::Gossip {
+            return Ok(());
+        }
+
         // A new agency's statements are verified later anyway.
-        let has_unknown_statements = known.is_some_and(|known| !known.starts_with(statements));
-        if channel == Channel::Gossip && has_unknown_statements {
+        if let Some(catalogue) = self.catalogues.get(&head.agency())
+            && !catalogue.agency.statements().starts_with(statements)
+        {
             match Agency::open(statements.to_vec()) {
                 Ok(_) | Err(AgencyError::UnknownStatement) => {}
                 Err(error) => return Err(error.to_string()),
@@ -141,7 +154,7 @@ impl<S: Store> Replica<S> {
 
         let names_signing_key =
             usize::try_from(head.key_index()).is_ok_and(|index| index < statements.len());
-        if channel == Channel::Gossip && !names_signing_key {
+        if !names_signing_key {
             return Err("a head without the statement that names its key".to_owned());
         }
         Ok(())
@@ -152,8 +165,8 @@ impl<S: Store> Replica<S> {
     /// signed with the old key. Such a head is accepted only in a response, because an unsolicited
     /// one is a thief's. So is one from after the key's retirement.
     fn accepts_former_key(&self, head: &Head, channel: Channel) -> bool {
-        let own = self.own.as_ref().filter(|own| own.signer.agency() == head.agency());
-        let is_requested = channel == Channel::Answer && own.is_some_and(|own| !own.gate.is_open());
+        let is_own_head = self.own_agency() == Some(head.agency());
+        let is_requested = is_own_head && channel == Channel::Answer && self.is_gate_closed();
         (is_requested && !self.is_void_head(head)) || self.has(Sabotage::AcceptOldKeys)
     }
 
@@ -175,14 +188,14 @@ impl<S: Store> Replica<S> {
         }
 
         self.check_statements(&statements, &head, channel)?;
-        if !self.knows_signer(from, statements, &head)? {
+        if !self.learn_signer(from, statements, &head)? {
             return Ok(Judgement::Undecided);
         }
-        if self.knows_head(from, &head) {
+        if self.recognise_known_head(from, &head) {
             return Ok(Judgement::Known);
         }
 
-        if !self.is_valid(&head, channel)? {
+        if !self.verify_head(&head, channel)? {
             return Ok(Judgement::Undecided);
         }
         Ok(self.compare_head(from, head))
@@ -190,7 +203,7 @@ impl<S: Store> Replica<S> {
 
     /// Registers the head's agency if it is new. Returns whether the agency is then known, and its
     /// statements are not overruled.
-    fn knows_signer(
+    fn learn_signer(
         &mut self,
         from: NodeId,
         statements: Vec<Vec<u8>>,
@@ -198,7 +211,7 @@ impl<S: Store> Replica<S> {
     ) -> Result<bool, String> {
         if self.catalogues.contains(&head.agency()) {
             // The sender of an overruled chain may not know that it is, and gets no strike.
-            Ok(!self.is_overruled(head.agency(), &statements)?)
+            self.follow_keys_unless_overruled(head.agency(), &statements)
         } else {
             self.register_agency(from, statements, head)
         }
@@ -206,20 +219,22 @@ impl<S: Store> Replica<S> {
 
     /// Returns whether a head is already known. If it is current, the sender becomes a source of
     /// its records.
-    fn knows_head(&mut self, from: NodeId, head: &Head) -> bool {
+    fn recognise_known_head(&mut self, from: NodeId, head: &Head) -> bool {
         let agency = head.agency();
-        let held = self.catalogues.get(&agency);
-        let mut newest = held.into_iter().flat_map(|held| held.head.iter().chain(&held.claimed));
-        if newest.any(|known| known == head) {
+        let is_current = self
+            .catalogues
+            .get(&agency)
+            .is_some_and(|catalogue| catalogue.known_heads().any(|known| known == head));
+        if is_current {
             self.add_source(agency, from);
             return true;
         }
-        self.former.get(&agency).is_some_and(|former| former.contains(head))
+        self.former_heads.get(&agency).is_some_and(|former_heads| former_heads.contains(head))
     }
 
     /// Verifies a head. Returns `false` if it cannot be accepted now, or the reason for a strike if
     /// it is provably invalid.
-    fn is_valid(&self, head: &Head, channel: Channel) -> Result<bool, String> {
+    fn verify_head(&self, head: &Head, channel: Channel) -> Result<bool, String> {
         let agency = head.agency();
         let Some(catalogue) = self.catalogues.get(&agency) else { return Ok(false) };
         match head.verify(&catalogue.agency, &self.federation) {
@@ -243,12 +258,10 @@ impl<S: Store> Replica<S> {
     fn compare_head(&mut self, from: NodeId, head: Head) -> Judgement {
         let agency = head.agency();
         let Some(catalogue) = self.catalogues.get(&agency) else { return Judgement::Undecided };
-        let former = self.former.get(&agency).into_iter().flatten();
-        let known = former.chain(&catalogue.head).chain(&catalogue.claimed);
-        let fork = known.filter_map(|known| Fork::between(known, &head)).next_back();
+        let known_heads = self.former_heads_of(&agency).chain(catalogue.known_heads());
+        let fork = known_heads.rev().find_map(|known| Fork::between(known, &head));
 
-        let newest_rank = catalogue.head.iter().chain(&catalogue.claimed).map(Head::rank).max();
-        let is_newer = newest_rank.is_none_or(|newest_rank| head.rank() > newest_rank)
+        let is_newer = catalogue.newest_rank().is_none_or(|newest_rank| head.rank() > newest_rank)
             || self.has(Sabotage::AcceptOlderHeads);
         if is_newer {
             self.follow_head(from, head);
@@ -265,9 +278,9 @@ impl<S: Store> Replica<S> {
         let agency = head.agency();
         let position = head.position();
         let is_blocked = self.is_blocked(&agency);
-        self.accounts.note_news();
+        self.accounts.note_new_data();
 
-        let Some(catalogue) = self.catalogues.note(&agency) else { return };
+        let Some(catalogue) = self.catalogues.change_unsaved(&agency) else { return };
         if position < catalogue.cursor {
             // The previous key signed records beyond this head. The set is not complete until they
             // have been removed.
@@ -284,29 +297,30 @@ impl<S: Store> Replica<S> {
             superseded
         } else {
             let superseded = catalogue.claimed.replace(head);
-            if superseded.as_ref().is_some_and(|before| before.position().epoch < position.epoch) {
+            let is_new_epoch = superseded
+                .as_ref()
+                .is_some_and(|earlier| earlier.position().epoch < position.epoch);
+            if is_new_epoch {
                 self.fetches.retry_withheld(&agency);
             }
             self.add_origin(agency, from);
             superseded
         };
 
-        self.former.entry(agency).or_default().extend(superseded);
-        self.trim_former_heads(agency);
+        self.remember_former_head(agency, superseded);
         self.recover_if_own(agency, position);
     }
 
     /// Removes stored records beyond the heads that were just adopted. No honest head commits to
     /// them, and a node without them could not complete a head that did. Returns whether any agency
     /// had such records.
-    pub(super) fn cut_overrun(&mut self) -> Result<bool, S::Error> {
+    pub(super) fn remove_overrun_records(&mut self) -> Result<bool, S::Error> {
         let overrun = core::mem::take(&mut self.overrun);
         for agency in &overrun {
             if self.is_blocked(agency) {
                 continue;
             }
-            let claimed = self.catalogues.get(agency).and_then(|held| held.claimed.clone());
-            let Some(head) = claimed else { continue };
+            let Some(head) = self.catalogues.claimed_head(agency).cloned() else { continue };
             self.remove_after(*agency, head.position())?;
 
             let Some(mut catalogue) = self.catalogues.get(agency).cloned() else { continue };
@@ -314,10 +328,7 @@ impl<S: Store> Replica<S> {
             if is_complete {
                 Self::adopt_head(&mut catalogue, &head);
             } else {
-                // The remaining records do not match the head, so the fetch starts from the
-                // beginning.
-                catalogue.cursor = Position::START;
-                catalogue.checked = Position::START;
+                catalogue.rewind();
             }
             self.commit(Batch::of(catalogue, self.now), None)?;
             if is_complete {
@@ -333,13 +344,14 @@ impl<S: Store> Replica<S> {
     pub(super) fn record_fork(&mut self, fork: Fork) -> bool {
         let agency = fork.agency();
         let Some(catalogue) = self.catalogues.get(&agency) else { return false };
-        let known = catalogue.fork.as_ref();
-        if known.is_some_and(|known| known.rank() >= fork.rank()) {
+        let known_fork = catalogue.fork.as_ref();
+        if known_fork.is_some_and(|known_fork| known_fork.rank() >= fork.rank()) {
             return false;
         }
 
         let position = fork.position();
-        let is_first = known.is_none_or(|known| known.position().epoch < position.epoch);
+        let is_first_of_epoch =
+            known_fork.is_none_or(|known_fork| known_fork.position().epoch < position.epoch);
         let heads = fork.heads().map(Head::id);
         let proof = ForkProof {
             statements: catalogue.agency.statements().to_vec(),
@@ -350,17 +362,17 @@ impl<S: Store> Replica<S> {
         if let Some(catalogue) = self.catalogues.change(&agency) {
             catalogue.fork = Some(fork);
         }
-        if is_first {
+        if is_first_of_epoch {
             self.outputs.push(Output::Event(Event::Forked { agency, position, heads }));
             // An agency that forks endlessly exhausts its budget. Reconciliation then spreads the
             // proof.
-            if self.spend_head(agency) {
+            if self.try_spend_head_budget(agency) {
                 self.outputs.push(Output::Announce(proof.encode()));
             }
-            self.own_forked(agency);
-            self.accounts.note_news();
+            self.note_fork_if_own(agency);
+            self.accounts.note_new_data();
         }
-        is_first
+        is_first_of_epoch
     }
 
     /// Registers a new agency from one of its heads. Returns `false` if there is no free slot, or
@@ -394,26 +406,33 @@ impl<S: Store> Replica<S> {
         Ok(true)
     }
 
-    /// Drops all but the most recent superseded heads of an agency. More are kept for our own
-    /// agency, because no other node may have seen them.
-    pub(super) fn trim_former_heads(&mut self, agency: AgencyId) {
+    /// Keeps a superseded head, because a head that contradicts it proves a fork. Only the most recent
+    /// are kept, and more of our own agency's, because no other node may have seen them.
+    pub(super) fn remember_former_head(&mut self, agency: AgencyId, superseded: Option<Head>) {
         let kept_max =
             if self.own_agency() == Some(agency) { OWN_FORMER_HEADS_MAX } else { FORMER_HEADS_MAX };
-        if let Some(former) = self.former.get_mut(&agency) {
-            former.drain(..former.len().saturating_sub(kept_max));
-        }
+        let former_heads = self.former_heads.entry(agency).or_default();
+        former_heads.extend(superseded);
+        former_heads.drain(..former_heads.len().saturating_sub(kept_max));
+    }
+
+    /// Returns an agency's remembered superseded heads, the newest last.
+    pub(super) fn former_heads_of(
+        &self,
+        agency: &AgencyId,
+    ) -> impl DoubleEndedIterator<Item = &Head> + Clone + use<'_, S> {
+        self.former_heads.get(agency).into_iter().flatten()
     }
 
     /// Returns the digest of all known heads, whether held or claimed. Replicas with equal digests
     /// have nothing to exchange.
     pub fn known(&self) -> Digest {
         *self.catalogues.digests().known.get_or_init(|| {
-            let counted = self.catalogues.iter().filter(|held| self.is_compared(&held.id()));
-            let mut heads = Vec::new();
-            for catalogue in counted {
-                heads.append(&mut self.digest_input(catalogue));
+            let mut hash_input = Vec::new();
+            for catalogue in self.compared_catalogues() {
+                hash_input.append(&mut self.digest_input(catalogue));
             }
-            Digest::from_bytes(hash("dela 2 heads known", &[&heads]))
+            Digest::from_bytes(hash("dela 2 heads known", &[&hash_input]))
         })
     }
 
@@ -422,7 +441,7 @@ impl<S: Store> Replica<S> {
     /// head. It is empty if the agency has signed no head, because no other node can know of that
     /// agency.
     pub(super) fn digest_input(&self, catalogue: &Catalogue) -> Vec<u8> {
-        let (held, claimed) = self.counted_heads(catalogue);
+        let AdvertisedHeads { held, claimed } = self.advertised_heads(catalogue);
         if held.is_none() && claimed.is_none() {
             return Vec::new();
         }

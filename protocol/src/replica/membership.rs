@@ -9,8 +9,9 @@
 
 use std::collections::BTreeSet;
 
-use super::gate::{Gate, GateState};
+use super::gate::GateState;
 use super::reconcile::Purpose;
+use super::serve::{ITEM_OVERHEAD_BYTES, take_page};
 use super::{Event, Output, Peer, Replica, Verdict};
 use crate::agency::{Agency, AgencyError, Signer};
 use crate::catalogue::Catalogue;
@@ -18,11 +19,10 @@ use crate::federation::act::is_plain;
 use crate::federation::certificate::{self, CertificateError};
 use crate::federation::{ActKey, Admittance, Federation, FederationError};
 use crate::head::Head;
-use crate::id::{AgencyId, NodeId};
+use crate::id::{AgencyId, Digest, NodeId};
 use crate::key::SecretKey;
 use crate::limits::{
-    ACTS_PER_MESSAGE_MAX, ANNOUNCEMENT_BYTES_MAX, GREETED_AGAIN_AFTER, PAGE_BYTES,
-    PURGED_AT_ONCE_MAX, REQUESTS_PER_PEER_MAX,
+    ACTS_PER_MESSAGE_MAX, ANNOUNCEMENT_BYTES_MAX, GREETED_AGAIN_AFTER, PURGED_AT_ONCE_MAX,
 };
 use crate::record::Position;
 use crate::store::{Batch, Standing, Store};
@@ -83,8 +83,13 @@ impl<S: Store> Replica<S> {
     }
 
     /// Returns whether an agency is included in the digests that nodes compare.
-    pub(super) fn is_compared(&self, agency: &AgencyId) -> bool {
+    pub(super) fn is_in_digests(&self, agency: &AgencyId) -> bool {
         matches!(self.council.admittance(agency), Admittance::Full | Admittance::Pinned(_))
+    }
+
+    /// Returns the catalogues that are included in those digests.
+    pub(super) fn compared_catalogues(&self) -> impl Iterator<Item = &Catalogue> {
+        self.catalogues.iter().filter(|catalogue| self.is_in_digests(&catalogue.id()))
     }
 
     /// Returns whether a peer belongs to a member. In an open federation, every peer does.
@@ -116,49 +121,58 @@ impl<S: Store> Replica<S> {
         now: Timestamp,
     ) -> Result<(TakenHere, Vec<Output>), S::Error> {
         self.now = now;
-        let (new, refused) = self.store_acts(acts)?;
-        self.distribute_acts(&new);
-        let taken = refused.map_or(Ok(new.len()), Err);
-        Ok((taken, core::mem::take(&mut self.outputs)))
+        let (new_acts, error) = self.store_acts(acts)?;
+        self.distribute_acts(&new_acts);
+        let result = error.map_or(Ok(new_acts.len()), Err);
+        Ok((result, core::mem::take(&mut self.outputs)))
     }
 
     /// Stores council acts, and applies their decisions to the stored data.
     fn store_acts(&mut self, acts: &[Vec<u8>]) -> Result<StoredActs, S::Error> {
-        let is_excluded = |council: &Federation, agency: &AgencyId| {
-            council.admittance(agency) != Admittance::Full
-        };
         let members = self.council.members().map(|(agency, _)| *agency);
-        let expelled: Vec<AgencyId> =
-            members.filter(|agency| is_excluded(&self.council, agency)).collect();
+        let excluded_before: Vec<AgencyId> =
+            members.filter(|agency| !self.is_admitted_by_council(agency)).collect();
 
-        let (new, refused) = self.council.take_encoded(acts);
-        if !new.is_empty() {
-            self.store.add_acts(&new)?;
-            self.enforce()?;
-            self.outputs.push(Output::Event(Event::Decided { acts: new.len() }));
+        let (new_acts, error) = self.council.take_encoded(acts);
+        if !new_acts.is_empty() {
+            self.store.add_acts(&new_acts)?;
+            self.enforce_decisions()?;
+            self.outputs.push(Output::Event(Event::Decided { acts: new_acts.len() }));
         }
 
-        let is_any_readmitted = expelled.iter().any(|agency| !is_excluded(&self.council, agency));
+        let is_any_readmitted =
+            excluded_before.iter().any(|agency| self.is_admitted_by_council(agency));
         if is_any_readmitted {
             // A key that was replaced in the meantime can be accepted now.
-            let without_agency = self.peers.iter().filter(|(_, peer)| peer.agency.is_none());
-            let unproven: Vec<NodeId> = without_agency.map(|(id, _)| *id).collect();
-            for peer in unproven {
-                self.greet_again(peer);
-                self.begin_round(peer);
-            }
+            self.greet_uncertified_peers();
         }
-        Ok((new, refused))
+        Ok((new_acts, error))
+    }
+
+    fn is_admitted_by_council(&self, agency: &AgencyId) -> bool {
+        self.council.admittance(agency) == Admittance::Full
+    }
+
+    /// Repeats the hello with each peer that has not proved its agency.
+    fn greet_uncertified_peers(&mut self) {
+        let without_agency = self.peers.iter().filter(|(_, peer)| peer.agency.is_none());
+        let uncertified: Vec<NodeId> = without_agency.map(|(id, _)| *id).collect();
+        for peer in uncertified {
+            self.greet_again(peer);
+            self.begin_round(peer);
+        }
     }
 
     /// Distributes new acts by gossip if they fit, and all releases know them. Otherwise compares
     /// acts with each peer, so that it requests them.
-    fn distribute_acts(&mut self, new: &[Vec<u8>]) {
-        if new.is_empty() {
+    fn distribute_acts(&mut self, new_acts: &[Vec<u8>]) {
+        if new_acts.is_empty() {
             return;
         }
-        let message = encode_acts(new);
-        if message.len() <= ANNOUNCEMENT_BYTES_MAX && new.iter().all(|act| is_plain(act)) {
+        let message = encode_acts(new_acts);
+        let fits_in_gossip = message.len() <= ANNOUNCEMENT_BYTES_MAX;
+        let are_known_to_all_releases = new_acts.iter().all(|act| is_plain(act));
+        if fits_in_gossip && are_known_to_all_releases {
             self.outputs.push(Output::Announce(message));
         } else {
             self.compare_with_all();
@@ -166,10 +180,10 @@ impl<S: Store> Replica<S> {
     }
 
     /// Applies the council's decisions and the operator's policy to all stored data.
-    pub(super) fn enforce(&mut self) -> Result<(), S::Error> {
+    pub(super) fn enforce_decisions(&mut self) -> Result<(), S::Error> {
         self.register_pinned_members();
-        let held: Vec<AgencyId> = self.catalogues.agencies().copied().collect();
-        for agency in held {
+        let agencies: Vec<AgencyId> = self.catalogues.agencies().copied().collect();
+        for agency in agencies {
             if self.is_blocked(&agency) {
                 self.keep_head_only(agency)?;
                 continue;
@@ -210,9 +224,8 @@ impl<S: Store> Replica<S> {
     /// Deletes records that have no head. They were hidden, and must be fetched again now that the
     /// agency is readmitted.
     fn drop_orphans(&mut self, agency: AgencyId) -> Result<(), S::Error> {
-        let is_orphaned = self.catalogues.get(&agency).is_some_and(|held| {
-            held.head.is_none() && held.claimed.is_none() && held.cursor > Position::START
-        });
+        let Some(catalogue) = self.catalogues.get(&agency) else { return Ok(()) };
+        let is_orphaned = !catalogue.has_known_head() && catalogue.cursor > Position::START;
         if is_orphaned && self.own_agency() != Some(agency) {
             self.remove_all(agency)?;
         }
@@ -228,27 +241,30 @@ impl<S: Store> Replica<S> {
 
     /// Fixes an agency's catalogue at a head.
     pub(super) fn pin(&mut self, agency: AgencyId, head: &Head) -> Result<(), S::Error> {
-        let Some(held) = self.catalogues.get(&agency) else { return Ok(()) };
-        if held.head.as_ref() == Some(head) && held.claimed.is_none() {
+        let Some(catalogue) = self.catalogues.get(&agency) else { return Ok(()) };
+        let newest_head = catalogue.claimed.as_ref().or(catalogue.head.as_ref());
+        if newest_head == Some(head) {
             return Ok(());
         }
-        if held.claimed.as_ref() == Some(head) {
-            return Ok(());
-        }
-        if head.verify(&held.agency, &self.federation).is_err() {
+        if head.verify(&catalogue.agency, &self.federation).is_err() {
             // Either the head is invalid, or its key is not known yet.
             return Ok(());
         }
-
-        if self.retains(held) {
-            self.fetches.remove(&agency);
-            if held.claimed.is_none() {
-                return Ok(());
-            }
-            let catalogue = Catalogue { claimed: None, ..held.clone() };
-            return self.commit(Batch::of(catalogue, self.now), None);
+        if !self.retains(catalogue) {
+            return self.reset_to_head(agency, head);
         }
 
+        // The later records stay until the council has decided on them, but no more are fetched.
+        self.fetches.remove(&agency);
+        if catalogue.claimed.is_none() {
+            return Ok(());
+        }
+        let without_claim = Catalogue { claimed: None, ..catalogue.clone() };
+        self.commit(Batch::of(without_claim, self.now), None)
+    }
+
+    /// Removes an agency's records beyond `head`, and starts to fetch its set if the rest differ.
+    fn reset_to_head(&mut self, agency: AgencyId, head: &Head) -> Result<(), S::Error> {
         // Records without a head were hidden, and are quarantined.
         self.drop_orphans(agency)?;
         // Clear the heads first, because the set matches none of them during the removal.
@@ -256,14 +272,12 @@ impl<S: Store> Replica<S> {
         self.fetches.remove(&agency);
         self.remove_after(agency, head.position())?;
 
-        let Some(held) = self.catalogues.get(&agency) else { return Ok(()) };
-        let mut catalogue = held.clone();
+        let Some(mut catalogue) = self.catalogues.get(&agency).cloned() else { return Ok(()) };
         if catalogue.completes(head) {
             Self::adopt_head(&mut catalogue, head);
         } else {
             catalogue.claimed = Some(head.clone());
-            catalogue.cursor = Position::START;
-            catalogue.checked = Position::START;
+            catalogue.rewind();
             self.fetches.begin(agency);
         }
         self.commit(Batch::of(catalogue, self.now), None)
@@ -271,8 +285,8 @@ impl<S: Store> Replica<S> {
 
     /// Quarantines an agency's records, so that they are neither shown nor served.
     fn hide(&mut self, agency: AgencyId) -> Result<(), S::Error> {
-        let Some(held) = self.catalogues.get(&agency) else { return Ok(()) };
-        if held.head.is_none() && held.claimed.is_none() {
+        let Some(catalogue) = self.catalogues.get(&agency) else { return Ok(()) };
+        if !catalogue.has_known_head() {
             return Ok(());
         }
         self.fetches.remove(&agency);
@@ -280,8 +294,8 @@ impl<S: Store> Replica<S> {
 
         let positions = self.store.positions(&agency)?;
         for chunk in positions.chunks(PURGED_AT_ONCE_MAX) {
-            let Some(held) = self.catalogues.get(&agency) else { return Ok(()) };
-            let mut batch = Batch::of(held.clone(), self.now);
+            let Some(catalogue) = self.catalogues.get(&agency) else { return Ok(()) };
+            let mut batch = Batch::of(catalogue.clone(), self.now);
             for position in chunk {
                 if let Some(record) = self.store.record(&agency, *position)? {
                     batch.remove.push(*position);
@@ -295,10 +309,8 @@ impl<S: Store> Replica<S> {
 
     /// Deletes an agency's heads and records.
     fn purge(&mut self, agency: AgencyId) -> Result<(), S::Error> {
-        let is_empty = self
-            .catalogues
-            .get(&agency)
-            .is_none_or(|held| held.head.is_none() && held.claimed.is_none() && held.bytes == 0);
+        let Some(catalogue) = self.catalogues.get(&agency) else { return Ok(()) };
+        let is_empty = !catalogue.has_known_head() && catalogue.bytes == 0;
         if is_empty {
             return Ok(());
         }
@@ -312,7 +324,7 @@ impl<S: Store> Replica<S> {
         let catalogue = Catalogue { head: None, claimed: None, fork: None, ..held.clone() };
         self.commit(Batch::of(catalogue, self.now), None)?;
         // If the agency is readmitted, these heads must count as new.
-        self.former.remove(&agency);
+        self.former_heads.remove(&agency);
         Ok(())
     }
 
@@ -331,8 +343,7 @@ impl<S: Store> Replica<S> {
         let mut positions = self.store.positions(&agency)?;
         positions.retain(|position| *position >= from);
         for chunk in positions.chunks(PURGED_AT_ONCE_MAX) {
-            let Some(held) = self.catalogues.get(&agency) else { return Ok(()) };
-            let mut catalogue = held.clone();
+            let Some(mut catalogue) = self.catalogues.get(&agency).cloned() else { return Ok(()) };
             for position in chunk {
                 if let Some(record) = self.store.record(&agency, *position)? {
                     catalogue.remove(&record);
@@ -360,28 +371,28 @@ impl<S: Store> Replica<S> {
         if self.admittance(&agency) != Admittance::Full {
             return Ok(());
         }
-        let Some(held) = self.catalogues.get(&agency) else { return Ok(()) };
-        if held.agency.has_stated(&statements) {
+        let Some(catalogue) = self.catalogues.get(&agency) else { return Ok(()) };
+        if catalogue.agency.has_stated(&statements) {
             return Ok(());
         }
 
-        let theirs = match Agency::open(statements) {
-            Ok(theirs) if theirs.id() == agency => theirs,
+        let presented = match Agency::open(statements) {
+            Ok(presented) if presented.id() == agency => presented,
             Ok(_) => return Err("a head with the statements of another agency".to_owned()),
             Err(AgencyError::UnknownStatement) => return Ok(()),
             Err(error) => return Err(error.to_string()),
         };
-        if theirs.preferred(&held.agency).is_le() {
+        if presented.preferred(&catalogue.agency).is_le() {
             return Ok(());
         }
 
-        let Some(held) = self.catalogues.change(&agency) else { return Ok(()) };
-        let is_changed = held.rekey(theirs, &self.federation);
-        let key_index = held.agency.key_index();
-        if is_changed {
+        let Some(catalogue) = self.catalogues.change(&agency) else { return Ok(()) };
+        let has_lost_head = catalogue.rekey(presented, &self.federation);
+        let key_index = catalogue.agency.key_index();
+        if has_lost_head {
             self.fetches.remove(&agency);
         }
-        self.accounts.note_news();
+        self.accounts.note_new_data();
         self.outputs.push(Output::Event(Event::KeyChanged { agency, key_index }));
         Ok(())
     }
@@ -389,11 +400,12 @@ impl<S: Store> Replica<S> {
     /// Returns whether our own agency has a newer key than the one this node signs with.
     pub(super) fn is_superseded(&self) -> bool {
         let Some(own) = &self.own else { return false };
-        let held = self.catalogues.get(&own.signer.agency());
-        held.is_some_and(|held| {
-            held.agency.key(own.signer.key_index) != Some(&own.signer.key.public())
-                || held.agency.key_index() != own.signer.key_index
-        })
+        let Some(catalogue) = self.own_catalogue() else { return false };
+
+        let key_index = own.signer.key_index;
+        let is_in_chain = catalogue.agency.key(key_index) == Some(&own.signer.key.public());
+        let is_newest = catalogue.agency.key_index() == key_index;
+        !(is_in_chain && is_newest)
     }
 
     /// Replaces our own agency's key. Applies the key statement, and signs with the new key from
@@ -405,42 +417,48 @@ impl<S: Store> Replica<S> {
         now: Timestamp,
     ) -> Result<Vec<Output>, ChangeKeyError<S::Error>> {
         self.now = now;
-        let own = self.own_agency().ok_or(ChangeKeyError::NoAgency)?;
-        let held = self.catalogues.get(&own).ok_or(ChangeKeyError::NoAgency)?;
-        let mut agency = held.agency.clone();
-        agency.follow(statement)?;
-        let signer = Signer::new(&agency, key).ok_or(ChangeKeyError::OtherKey)?;
+        let own_agency = self.own_agency().ok_or(ChangeKeyError::NoAgency)?;
+        let catalogue = self.catalogues.get(&own_agency).ok_or(ChangeKeyError::NoAgency)?;
+        let mut rekeyed = catalogue.agency.clone();
+        rekeyed.follow(statement)?;
+        let signer = Signer::new(&rekeyed, key).ok_or(ChangeKeyError::OtherKey)?;
+        self.check_ready_for_key_change(catalogue)?;
 
-        let published = self.store.high_water().map_err(ChangeKeyError::Store)?.published;
-        let gate = self.own.as_ref().map(|own| &own.gate);
-        if gate.is_some_and(|gate| gate.state() == GateState::Confirming) {
-            return Err(ChangeKeyError::Unconfirmed);
+        let has_published = catalogue.head.is_some();
+        if let Some(catalogue) = self.catalogues.change(&own_agency) {
+            catalogue.agency = rekeyed;
+            catalogue.claimed = None;
         }
+        self.fetches.remove(&own_agency);
 
-        // An open gate means that any earlier loss has been accepted.
-        let is_open = gate.is_some_and(Gate::is_open);
-        let is_complete = match &held.head {
-            Some(head) => held.fulfils(head) && (is_open || head.position() >= published),
-            None => is_open || published == Position::START,
-        };
-        // A thief's newer head must not block the change, but a possible loss of data does.
-        if !is_complete || !gate.is_some_and(Gate::was_open) {
-            return Err(ChangeKeyError::Recovering);
-        }
-
-        let is_empty = held.head.is_none();
-        if let Some(held) = self.catalogues.change(&own) {
-            held.agency = agency;
-            held.claimed = None;
-        }
-        self.fetches.remove(&own);
-
-        self.renew_signer(own, signer).map_err(ChangeKeyError::Store)?;
-        if !is_empty {
+        self.renew_signer(own_agency, signer).map_err(ChangeKeyError::Store)?;
+        if has_published {
             self.heartbeat().map_err(ChangeKeyError::Store)?;
         }
         self.save().map_err(ChangeKeyError::Store)?;
         Ok(core::mem::take(&mut self.outputs))
+    }
+
+    /// Checks that the first head under a new key would omit none of our own records.
+    fn check_ready_for_key_change(
+        &self,
+        catalogue: &Catalogue,
+    ) -> Result<(), ChangeKeyError<S::Error>> {
+        let published = self.store.high_water().map_err(ChangeKeyError::Store)?.published;
+        let gate = &self.own.as_ref().ok_or(ChangeKeyError::NoAgency)?.gate;
+        if gate.state() == GateState::Confirming {
+            return Err(ChangeKeyError::Unconfirmed);
+        }
+
+        let matches_held_head = catalogue.head.as_ref().is_none_or(|head| catalogue.fulfils(head));
+        // An open gate means that any earlier loss has been accepted.
+        let is_up_to_date = gate.is_open() || catalogue.held_position() >= published;
+        // A thief's newer head must not block the change, but a possible loss of data does.
+        if matches_held_head && is_up_to_date && gate.was_open() {
+            Ok(())
+        } else {
+            Err(ChangeKeyError::Recovering)
+        }
     }
 
     // Messages between two nodes.
@@ -469,11 +487,11 @@ impl<S: Store> Replica<S> {
     }
 
     fn introduction(&self) -> Introduction {
-        let Some((own, node)) = self.own.as_ref().zip(self.applicants.node) else {
+        let (Some(own), Some(node)) = (&self.own, self.applicants.node) else {
             return Introduction::default();
         };
-        let held = self.catalogues.get(&own.signer.agency());
-        let statements = held.map_or_else(Vec::new, |held| held.agency.statements().to_vec());
+        let statements =
+            self.own_catalogue().map_or_default(|catalogue| catalogue.agency.statements().to_vec());
         let certificate = certificate::sign(&own.signer, &self.federation, node, self.now);
         Introduction { statements, certificate }
     }
@@ -492,27 +510,27 @@ impl<S: Store> Replica<S> {
     fn certifying_agency(
         &mut self,
         peer: NodeId,
-        theirs: Introduction,
+        introduction: Introduction,
     ) -> Result<Option<AgencyId>, String> {
-        let Introduction { statements, certificate } = theirs;
+        let Introduction { statements, certificate } = introduction;
         if statements.is_empty() && certificate.is_empty() {
             return Ok(None);
         }
 
-        let agency = match Agency::open(statements.clone()) {
-            Ok(agency) => agency,
+        let presented = match Agency::open(statements.clone()) {
+            Ok(presented) => presented,
             Err(AgencyError::UnknownStatement) => return Ok(None),
             Err(error) => return Err(error.to_string()),
         };
 
-        let id = agency.id();
+        let id = presented.id();
         self.follow_keys(id, statements)?;
-        let known = self.catalogues.get(&id).map_or(&agency, |held| &held.agency);
-        match certificate::verify(&certificate, known, &self.federation, peer, self.now) {
+        let best_known = self.catalogues.get(&id).map_or(&presented, |catalogue| &catalogue.agency);
+        match certificate::verify(&certificate, best_known, &self.federation, peer, self.now) {
             Ok(()) => Ok(Some(id)),
             // Our clock may be wrong, or the agency's key may have been replaced.
             Err(CertificateError::NotNow { .. }) => Ok(None),
-            Err(_) if *known != agency => Ok(None),
+            Err(_) if *best_known != presented => Ok(None),
             Err(error) => Err(error.to_string()),
         }
     }
@@ -520,27 +538,20 @@ impl<S: Store> Replica<S> {
     /// Responds to a membership request.
     pub(super) fn serve_membership(&mut self, from: NodeId, question: &Question) -> Answer {
         match question {
-            Question::Hello(theirs) => {
-                if let Err(reason) = self.on_introduction(from, theirs.clone()) {
+            Question::Hello(introduction) => {
+                if let Err(reason) = self.on_introduction(from, introduction.clone()) {
                     self.blame(from, reason);
                 }
                 Answer::Hello(self.introduction())
             }
             Question::Acts { digest } if *digest == self.shared_digest(&from) => Answer::Noted,
             Question::Acts { digest } => {
-                // The peer may have acts that this node lacks. This node compares in turn, unless
-                // it has just done so for the same digest.
-                let state = self.peers.get_mut(&from);
-                let is_changed =
-                    state.is_some_and(|peer| peer.acts_compared.replace(*digest) != Some(*digest));
-                if is_changed {
-                    self.compare_acts(from);
-                }
+                self.compare_acts_in_turn(from, *digest);
                 let mut keys = self.shared_keys(&from);
                 keys.truncate(ACTS_PER_MESSAGE_MAX);
                 Answer::Keys(keys)
             }
-            Question::Give { keys } => Answer::Acts(self.acts_of(&from, keys)),
+            Question::Give { keys } => Answer::Acts(self.requested_acts(&from, keys)),
             Question::Apply { card } => {
                 match self.on_peer_application(from, card.clone()) {
                     Ok(true) => self.outputs.push(Output::Announce(encode_application(card))),
@@ -552,28 +563,32 @@ impl<S: Store> Replica<S> {
         }
     }
 
+    /// Compares acts with a peer whose digest differs, because it may have some that this node lacks.
+    /// This happens once for each digest that the peer presents.
+    fn compare_acts_in_turn(&mut self, peer: NodeId, digest: Digest) {
+        let Some(state) = self.peers.get_mut(&peer) else { return };
+        if state.acts_compared.replace(digest) != Some(digest) {
+            self.compare_acts(peer);
+        }
+    }
+
     /// Returns as many of the requested acts and applications as fit in a page, in the kinds that
     /// the peer understands.
-    fn acts_of(&self, peer: &NodeId, keys: &[ActKey]) -> Vec<Vec<u8>> {
+    fn requested_acts(&self, peer: &NodeId, keys: &[ActKey]) -> Vec<Vec<u8>> {
         let wanted: BTreeSet<&ActKey> = keys.iter().collect();
-        let mut bytes = 0;
         let acts = self.council.encoded_acts(|key| wanted.contains(key));
-        acts.into_iter()
-            .filter(|act| is_plain(act) || self.knows_later_acts(peer))
-            .chain(self.encoded_applications(peer, &wanted))
-            .take_while(|act| {
-                bytes += act.len() + 8;
-                bytes <= PAGE_BYTES
-            })
-            .collect()
+        let understood =
+            acts.into_iter().filter(|act| is_plain(act) || self.knows_later_acts(peer));
+        let applications = self.encoded_applications(peer, &wanted);
+        take_page(understood.chain(applications), |act| act.len() + ITEM_OVERHEAD_BYTES)
     }
 
     /// Sends a peer our digest of the council's acts, for comparison.
     pub(super) fn compare_acts(&mut self, peer: NodeId) {
         // A peer could trigger this endlessly, so limit the requests in flight. The next round
         // retries.
-        let has_room = |peer: &Peer| peer.in_flight < REQUESTS_PER_PEER_MAX;
-        if self.council.is_open() || !self.peers.get(&peer).is_some_and(has_room) {
+        let has_request_slot = self.peers.get(&peer).is_some_and(Peer::has_request_slot);
+        if self.council.is_open() || !has_request_slot {
             return;
         }
         let digest = self.shared_digest(&peer);
@@ -584,30 +599,30 @@ impl<S: Store> Replica<S> {
     /// Handles a peer's membership response.
     pub(super) fn on_membership(&mut self, peer: NodeId, answer: Answer) -> Result<(), S::Error> {
         match answer {
-            Answer::Hello(theirs) => match self.on_introduction(peer, theirs) {
+            Answer::Hello(introduction) => match self.on_introduction(peer, introduction) {
                 Ok(()) => self.on_greeted(peer),
                 Err(reason) => self.blame(peer, reason),
             },
-            Answer::Noted => {
-                self.note_acts_of(peer, true);
-            }
+            Answer::Noted => self.set_acts_known(peer, true),
             Answer::Denied => {}
-            Answer::Keys(theirs) => {
-                let ours: BTreeSet<ActKey> = self.shared_keys(&peer).into_iter().collect();
-                let keys: Vec<ActKey> =
-                    theirs.into_iter().filter(|key| !ours.contains(key)).collect();
-                self.note_acts_of(peer, keys.is_empty());
-                if !keys.is_empty() {
-                    let question = Question::Give { keys };
-                    self.send_request(peer, Purpose::Membership, Request::Membership(question));
-                }
-            }
+            Answer::Keys(peer_keys) => self.request_missing_acts(peer, peer_keys),
             Answer::Acts(acts) => self.on_acts(peer, &acts)?,
         }
         Ok(())
     }
 
-    fn note_acts_of(&mut self, peer: NodeId, are_known: bool) {
+    fn request_missing_acts(&mut self, peer: NodeId, peer_keys: Vec<ActKey>) {
+        let our_keys: BTreeSet<ActKey> = self.shared_keys(&peer).into_iter().collect();
+        let missing: Vec<ActKey> =
+            peer_keys.into_iter().filter(|key| !our_keys.contains(key)).collect();
+        self.set_acts_known(peer, missing.is_empty());
+        if !missing.is_empty() {
+            let question = Question::Give { keys: missing };
+            self.send_request(peer, Purpose::Membership, Request::Membership(question));
+        }
+    }
+
+    fn set_acts_known(&mut self, peer: NodeId, are_known: bool) {
         self.peers.entry(peer).and_modify(|state| state.are_acts_known = are_known);
     }
 
@@ -620,8 +635,8 @@ impl<S: Store> Replica<S> {
     }
 
     fn on_acts(&mut self, peer: NodeId, acts: &[Vec<u8>]) -> Result<(), S::Error> {
-        let (new, refused) = self.store_acts(acts)?;
-        if let Some(error) = refused {
+        let (new_acts, error) = self.store_acts(acts)?;
+        if let Some(error) = error {
             self.blame(peer, error.to_string());
             return Ok(());
         }
@@ -629,8 +644,8 @@ impl<S: Store> Replica<S> {
         if self.take_applications(peer, acts) {
             self.begin_rounds();
         }
-        if new.is_empty() {
-            self.note_acts_of(peer, true);
+        if new_acts.is_empty() {
+            self.set_acts_known(peer, true);
             return Ok(());
         }
         // There may be more acts than fit in one response, and other peers may lack them too.
@@ -656,16 +671,16 @@ impl<S: Store> Replica<S> {
             return Ok(Verdict::Ignore);
         }
 
-        let (new, refused) = self.store_acts(acts)?;
-        if let Some(error) = refused {
+        let (new_acts, error) = self.store_acts(acts)?;
+        if let Some(error) = error {
             self.blame(from, error.to_string());
             return Ok(Verdict::Reject);
         }
-        if new.is_empty() {
+        if new_acts.is_empty() {
             return Ok(Verdict::Ignore);
         }
 
-        self.accounts.note_news();
+        self.accounts.note_new_data();
         self.begin_rounds();
         Ok(Verdict::Accept)
     }

@@ -195,11 +195,11 @@ impl Account {
         }
         self.throttled_last = Some(now);
         self.totals.throttled = self.totals.throttled.saturating_add(1);
-        let is_reported = self.muted_until <= now;
-        if is_reported {
+        let should_report = self.muted_until <= now;
+        if should_report {
             self.muted_until = now.after(HUSHED_FOR);
         }
-        is_reported
+        should_report
     }
 
     fn admits_announcement(&mut self, bytes: u64, now: Timestamp) -> Result<(), Budget> {
@@ -238,7 +238,7 @@ pub(super) struct PeerBudgets {
     totals: Totals,
     /// Counts valid new data from any peer. If an input leaves it unchanged, that input's signature
     /// checks were wasted.
-    news: u64,
+    new_data_count: u64,
 }
 
 impl PeerBudgets {
@@ -302,13 +302,13 @@ impl PeerBudgets {
     }
 
     /// Records that valid new data has arrived.
-    pub(super) fn note_news(&mut self) {
-        self.news = self.news.saturating_add(1);
+    pub(super) fn note_new_data(&mut self) {
+        self.new_data_count = self.new_data_count.saturating_add(1);
     }
 
     /// Counts records stored from a peer.
     pub(super) fn note_received(&mut self, peer: Option<NodeId>, records: usize) {
-        self.note_news();
+        self.note_new_data();
         let records = count(records);
         let account = peer.and_then(|peer| self.by_peer.get_mut(&peer));
         let Some(account) = account else { return };
@@ -325,10 +325,11 @@ impl PeerBudgets {
         now: Timestamp,
     ) {
         let Some(account) = self.by_peer.get_mut(&peer) else { return };
-        account.work.charge(work(request, response), now);
-        let records = response.records();
-        account.served_bytes.charge(records.iter().map(|record| count(record.len())).sum(), now);
-        let records = count(records.len());
+        account.work.charge(work_units(request, response), now);
+        let served_bytes = response.records().iter().map(|record| count(record.len())).sum();
+        account.served_bytes.charge(served_bytes, now);
+
+        let records = count(response.records().len());
         account.totals.records_sent = account.totals.records_sent.saturating_add(records);
         self.totals.records_sent = self.totals.records_sent.saturating_add(records);
     }
@@ -353,7 +354,7 @@ enum Refusal {
 pub(super) struct PendingCost {
     peer: NodeId,
     checks: u64,
-    news: u64,
+    new_data_count: u64,
 }
 
 impl<S: Store> Replica<S> {
@@ -377,7 +378,7 @@ impl<S: Store> Replica<S> {
     /// strike.
     pub(super) fn admit(&mut self, input: Input) -> Option<Input> {
         let now = self.now;
-        let (peer, admitted) = match &input {
+        let (peer, budget_check) = match &input {
             Input::Connected(peer) => {
                 self.accounts.connected(*peer, now);
                 return Some(input);
@@ -406,7 +407,7 @@ impl<S: Store> Replica<S> {
             | Input::Wake => return Some(input),
         };
 
-        match admitted {
+        match budget_check {
             Ok(()) => Some(input),
             Err(refusal) => self.refuse(peer, refusal, input),
         }
@@ -462,11 +463,11 @@ impl<S: Store> Replica<S> {
     /// Returns the signature checks that an input can cause, to be settled once it has been
     /// handled.
     pub(super) fn pending_cost(&self, input: &Input) -> Option<PendingCost> {
-        let (peer, checks) = match input {
+        let (peer, signature_checks) = match input {
             Input::Announced { from, bytes, .. } => (*from, 1 + bytes.len() / SIGNED_BYTES_MIN),
             Input::Answered { id, response } => {
                 let (from, _) = self.pending.get(id)?;
-                (*from, checks(response))
+                (*from, max_signature_checks(response))
             }
             Input::Connected(_)
             | Input::Disconnected(_)
@@ -476,13 +477,17 @@ impl<S: Store> Replica<S> {
             | Input::Verified { .. }
             | Input::Wake => return None,
         };
-        Some(PendingCost { peer, checks: count(checks), news: self.accounts.news })
+        Some(PendingCost {
+            peer,
+            checks: count(signature_checks),
+            new_data_count: self.accounts.new_data_count,
+        })
     }
 
     /// Charges for an input's signature checks if it yielded nothing new.
     pub(super) fn settle_cost(&mut self, cost: Option<PendingCost>) {
-        if let Some(PendingCost { peer, checks, news }) = cost
-            && self.accounts.news == news
+        if let Some(PendingCost { peer, checks, new_data_count }) = cost
+            && self.accounts.new_data_count == new_data_count
         {
             self.accounts.charge_checks(peer, checks, self.now);
         }
@@ -497,7 +502,7 @@ const ACTS_SCAN_UNITS: usize = 20;
 const RUNS_PER_UNIT: usize = 3;
 
 /// Returns the units of work that a response took. The bytes of records are charged separately.
-fn work(request: &Request, response: &Response) -> u64 {
+fn work_units(request: &Request, response: &Response) -> u64 {
     let request_units = match request {
         Request::Records { positions, .. } => {
             let runs = positions.chunk_by(|position, next| position.next() == *next).count();
@@ -505,7 +510,7 @@ fn work(request: &Request, response: &Response) -> u64 {
         }
         Request::Heads { agencies } => agencies.len() / HEADS_PER_UNIT,
         // Half a unit for each signature verified, and one for signing our own certificate.
-        Request::Membership(Question::Hello(theirs)) => 2 + signatures(&theirs.statements) / 2,
+        Request::Membership(Question::Hello(theirs)) => 2 + max_signatures(&theirs.statements) / 2,
         Request::Membership(Question::Apply { card }) => 1 + card.len() / (2 * SIGNED_BYTES_MIN),
         Request::Membership(Question::Give { .. }) => ACTS_SCAN_UNITS,
         Request::Membership(Question::Acts { .. })
@@ -533,14 +538,16 @@ fn work(request: &Request, response: &Response) -> u64 {
 }
 
 /// Returns the maximum number of signature checks that a response can cause.
-fn checks(response: &Response) -> usize {
+fn max_signature_checks(response: &Response) -> usize {
     match response {
         Response::Page(page) => 1 + page.records.len(),
         Response::Records { records, .. } => 1 + records.len(),
-        Response::Heads(heads) => heads.iter().map(|entry| 1 + signatures(&entry.statements)).sum(),
+        Response::Heads(heads) => {
+            heads.iter().map(|entry| 1 + max_signatures(&entry.statements)).sum()
+        }
         Response::Map { .. } => 1,
-        Response::Membership(Answer::Acts(acts)) => acts.len().max(signatures(acts)),
-        Response::Membership(Answer::Hello(theirs)) => 1 + signatures(&theirs.statements),
+        Response::Membership(Answer::Acts(acts)) => acts.len().max(max_signatures(acts)),
+        Response::Membership(Answer::Hello(theirs)) => 1 + max_signatures(&theirs.statements),
         Response::Same
         | Response::Buckets(_)
         | Response::Summaries(_)
@@ -550,7 +557,7 @@ fn checks(response: &Response) -> usize {
 }
 
 /// Returns an upper bound on the signatures in these objects. One recovery statement can have many.
-fn signatures(signed: &[Vec<u8>]) -> usize {
+fn max_signatures(signed: &[Vec<u8>]) -> usize {
     signed.iter().map(|object| object.len().div_ceil(SIGNED_BYTES_MIN)).sum()
 }
 
@@ -570,7 +577,7 @@ mod tests {
         let work_for_every_nth = |n| {
             let seqs = (1..).step_by(n).take(10 * RUNS_PER_UNIT);
             let positions = seqs.map(|seq| Position { epoch: 0, seq }).collect();
-            work(&Request::Records { agency, positions }, &Response::NotReady)
+            work_units(&Request::Records { agency, positions }, &Response::NotReady)
         };
 
         // Adjacent records are one run, and each scattered record is a run of its own.

@@ -40,6 +40,13 @@ impl Policy {
     }
 }
 
+/// The heads of one agency that count in digests and in responses to peers.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct AdvertisedHeads<'a> {
+    pub(super) held: Option<&'a Head>,
+    pub(super) claimed: Option<&'a Head>,
+}
+
 /// Why a policy was rejected. The previous policy stays in force.
 #[derive(Debug, thiserror::Error)]
 pub enum PolicyError<E> {
@@ -82,11 +89,11 @@ impl<S: Store> Replica<S> {
     }
 
     fn apply_policy(&mut self) -> Result<(), S::Error> {
-        self.enforce()?;
-        let claimed = self.catalogues.iter().filter(|held| held.claimed.is_some());
-        let mut wanted: Vec<AgencyId> = claimed.map(Catalogue::id).collect();
-        wanted.retain(|agency| !self.is_blocked(agency));
-        for agency in wanted {
+        self.enforce_decisions()?;
+        let claimed = self.catalogues.iter().filter(|catalogue| catalogue.claimed.is_some());
+        let mut agencies_to_fetch: Vec<AgencyId> = claimed.map(Catalogue::id).collect();
+        agencies_to_fetch.retain(|agency| !self.is_blocked(agency));
+        for agency in agencies_to_fetch {
             self.fetches.begin(agency);
         }
 
@@ -108,52 +115,55 @@ impl<S: Store> Replica<S> {
 
     /// Deletes an agency's records, and keeps only its newest known head.
     pub(super) fn keep_head_only(&mut self, agency: AgencyId) -> Result<(), S::Error> {
-        let Some(held) = self.catalogues.get(&agency) else { return Ok(()) };
-        let newest = match self.council.admittance(&agency) {
+        let Some(catalogue) = self.catalogues.get(&agency) else { return Ok(()) };
+        let newest_head = match self.council.admittance(&agency) {
             Admittance::Full | Admittance::Frozen => {
-                held.head.iter().chain(&held.claimed).max_by_key(|head| head.rank()).cloned()
+                catalogue.known_heads().max_by_key(|head| head.rank()).cloned()
             }
             Admittance::Pinned(head) => Some(head.clone()),
             Admittance::Hidden | Admittance::None => None,
         };
-        let is_authentic = |head: &Head| head.verify(&held.agency, &self.federation).is_ok();
-        let newest = newest.filter(is_authentic);
+        let is_authentic = |head: &Head| head.verify(&catalogue.agency, &self.federation).is_ok();
+        let newest_head = newest_head.filter(is_authentic);
 
         self.fetches.remove(&agency);
-        let is_done = held.head.is_none() && held.claimed == newest && held.bytes == 0;
-        if is_done {
+        let is_already_reduced =
+            catalogue.head.is_none() && catalogue.claimed == newest_head && catalogue.bytes == 0;
+        if is_already_reduced {
             return Ok(());
         }
-        let catalogue = Catalogue { head: None, claimed: newest, ..held.clone() };
-        self.commit(Batch::of(catalogue, self.now), None)?;
+        let head_only = Catalogue { head: None, claimed: newest_head, ..catalogue.clone() };
+        self.commit(Batch::of(head_only, self.now), None)?;
         self.remove_all(agency)
     }
 
     /// Returns the heads that count as held and as claimed, in digests and in responses to peers.
-    pub(super) fn counted_heads<'a>(
-        &'a self,
-        catalogue: &'a Catalogue,
-    ) -> (Option<&'a Head>, Option<&'a Head>) {
+    pub(super) fn advertised_heads<'a>(&'a self, catalogue: &'a Catalogue) -> AdvertisedHeads<'a> {
         let agency = catalogue.id();
+        let is_own = self.own_agency() == Some(agency);
         let held = catalogue.head.as_ref();
         let claimed = catalogue.claimed.as_ref();
-        match self.council.admittance(&agency) {
-            _ if self.is_blocked(&agency) => (claimed.or(held), None),
-            // Anything that our pinned agency signs later does not concern other nodes.
-            Admittance::Pinned(pin) if self.own_agency() == Some(agency) => (Some(pin), None),
-            Admittance::Pinned(pin) if self.retains(catalogue) => (Some(pin), None),
-            // Our own head from before a key recovery is fetched but not advertised, because it may
-            // be a thief's.
-            _ if self.own_agency() == Some(agency) => {
-                let key_index = catalogue.agency.key_index();
-                (held, claimed.filter(|head| head.key_index() == key_index))
-            }
-            Admittance::Full
-            | Admittance::Frozen
-            | Admittance::Pinned(_)
-            | Admittance::Hidden
-            | Admittance::None => (held, claimed),
+
+        // A blocked agency's newest head counts as if its records were stored.
+        if self.is_blocked(&agency) {
+            return AdvertisedHeads { held: claimed.or(held), claimed: None };
         }
+        // Whatever this node has beyond a pinned head does not concern other nodes.
+        if let Admittance::Pinned(pin) = self.council.admittance(&agency)
+            && (is_own || self.retains(catalogue))
+        {
+            return AdvertisedHeads { held: Some(pin), claimed: None };
+        }
+        // Our own head from before a key recovery is fetched but not advertised, because it may be a
+        // thief's.
+        if is_own {
+            let key_index = catalogue.agency.key_index();
+            return AdvertisedHeads {
+                held,
+                claimed: claimed.filter(|head| head.key_index() == key_index),
+            };
+        }
+        AdvertisedHeads { held, claimed }
     }
 
     /// Returns an agency's fork proof, unless the head that counts as held has resolved the fork.
@@ -161,7 +171,7 @@ impl<S: Store> Replica<S> {
         if matches!(self.council.admittance(&catalogue.id()), Admittance::Pinned(_)) {
             return None; // Not all nodes know of the fork, and it no longer spreads.
         }
-        let (held, _) = self.counted_heads(catalogue);
+        let held = self.advertised_heads(catalogue).held;
         let epoch = held.map_or(0, |head| head.position().epoch);
         catalogue.fork.as_ref().filter(|fork| fork.position().epoch >= epoch)
     }

@@ -11,10 +11,9 @@
 use super::Replica;
 use super::reconcile::Purpose;
 use crate::catalogue::Catalogue;
+use crate::head::Head;
 use crate::id::{AgencyId, NodeId};
-use crate::limits::{
-    PROMISED_POSITIONS_MAX, PULLS_MAX, RECONCILE_INTERVAL_MIN, REQUESTS_PER_PEER_MAX,
-};
+use crate::limits::{PROMISED_POSITIONS_MAX, PULLS_MAX, RECONCILE_INTERVAL_MIN};
 use crate::record::Position;
 use crate::store::Store;
 use crate::wire::{Page, Request};
@@ -33,68 +32,85 @@ impl<S: Store> Replica<S> {
     /// of one position is a head without records, and those are cheaper to request in bulk.
     pub(super) fn plan_prefetch(
         &self,
-        held: &Catalogue,
+        catalogue: &Catalogue,
         key_index: u32,
         until: Position,
     ) -> Option<Prefetch> {
-        if held.claimed.is_some() {
+        let agency = catalogue.id();
+        let is_own = self.own_agency() == Some(agency);
+        let is_refused = self.is_short_of_room || self.is_blocked(&agency);
+        if is_own || is_refused || catalogue.claimed.is_some() {
             return None;
         }
 
-        let head = held.head.as_ref()?;
-        let agency = held.id();
-        let after = head.position();
-        let is_slightly_ahead = head.key_index() == key_index
-            && after.epoch == until.epoch
-            && (2..=PROMISED_POSITIONS_MAX).contains(&until.seq.saturating_sub(after.seq));
-
-        let is_wanted = !self.is_short_of_room
-            && !self.is_blocked(&agency)
-            && self.own_agency() != Some(agency);
-        (is_slightly_ahead && is_wanted).then_some(Prefetch { agency, after, until })
+        let held_head = catalogue.head.as_ref()?;
+        let after = held_head.position();
+        let continues_held_head = held_head.key_index() == key_index && after.epoch == until.epoch;
+        let positions_ahead = until.seq.saturating_sub(after.seq);
+        // The head itself takes one position, so a change with records takes at least two.
+        let is_small_change = (2..=PROMISED_POSITIONS_MAX).contains(&positions_ahead);
+        (continues_held_head && is_small_change).then_some(Prefetch { agency, after, until })
     }
 
     /// Sends a peer's pending prefetch requests, up to the concurrency limits. If none of its
     /// prefetches is in flight to free a slot, requests the heads of the rest instead.
     pub(super) fn send_prefetches(&mut self, peer: NodeId) {
-        loop {
-            let in_flight = || {
-                self.pending.values().filter_map(|(to, purpose)| {
-                    let Purpose::Prefetch(prefetch) = purpose else { return None };
-                    Some((*to, *prefetch))
-                })
-            };
-
-            let Some(state) = self.peers.get_mut(&peer) else { return };
-            if state.in_flight >= REQUESTS_PER_PEER_MAX || in_flight().count() >= PULLS_MAX {
-                if !state.prefetches.is_empty() && in_flight().all(|(to, _)| to != peer) {
-                    self.fall_back_to_heads(peer, None);
-                }
-                return;
-            }
-
-            let Some(prefetch) = state.prefetches.pop() else { return };
+        while let Some(prefetch) = self.next_prefetch(peer) {
             let Prefetch { agency, after, until } = prefetch;
-            let held = self.catalogues.get(&agency).filter(|held| held.claimed.is_none());
-            let cursor = held.map(|held| held.cursor);
-            let requested = in_flight().find(|(_, other)| other.agency == agency);
-            let requested_until = requested.map(|(_, other)| other.until);
-            match requested_until.or(cursor) {
-                Some(reached) if reached >= until => {
+            match self.expected_position(agency) {
+                Some(position) if position >= until => {
                     // Do not fetch the same records from every peer. The other peer may be lying,
                     // so compare with this one again soon, and then request its heads regardless.
-                    state.requests_heads_next = true;
+                    self.request_heads_next_round(peer);
                     self.plan_round(peer, self.now.after(RECONCILE_INTERVAL_MIN));
                 }
-                Some(reached) if reached == after => {
-                    self.send_request(
-                        peer,
-                        Purpose::Prefetch(prefetch),
-                        Request::Since { agency, after },
-                    );
+                Some(position) if position == after => {
+                    let request = Request::Since { agency, after };
+                    self.send_request(peer, Purpose::Prefetch(prefetch), request);
                 }
                 Some(_) | None => return self.fall_back_to_heads(peer, Some(agency)),
             }
+        }
+    }
+
+    /// Takes a peer's next prefetch, unless a concurrency limit is reached.
+    fn next_prefetch(&mut self, peer: NodeId) -> Option<Prefetch> {
+        let state = self.peers.get(&peer)?;
+        if state.has_request_slot() && self.prefetches_in_flight().count() < PULLS_MAX {
+            return self.peers.get_mut(&peer)?.prefetches.pop();
+        }
+
+        // Only the response to one of this peer's prefetches would resume the rest.
+        let is_stalled =
+            !state.prefetches.is_empty() && self.prefetches_in_flight().all(|(to, _)| to != peer);
+        if is_stalled {
+            self.fall_back_to_heads(peer, None);
+        }
+        None
+    }
+
+    fn prefetches_in_flight(&self) -> impl Iterator<Item = (NodeId, Prefetch)> {
+        self.pending.values().filter_map(|(to, purpose)| {
+            let Purpose::Prefetch(prefetch) = purpose else { return None };
+            Some((*to, *prefetch))
+        })
+    }
+
+    /// Returns the position that an agency's catalogue reaches with the prefetch in flight, or else
+    /// its cursor. Returns `None` if only a regular fetch is under way.
+    fn expected_position(&self, agency: AgencyId) -> Option<Position> {
+        let in_flight = self.prefetches_in_flight().find(|(_, prefetch)| prefetch.agency == agency);
+        if let Some((_, prefetch)) = in_flight {
+            return Some(prefetch.until);
+        }
+        let catalogue = self.catalogues.get(&agency)?;
+        catalogue.claimed.is_none().then_some(catalogue.cursor)
+    }
+
+    /// Makes the next round with a peer request heads instead of prefetching.
+    pub(super) fn request_heads_next_round(&mut self, peer: NodeId) {
+        if let Some(state) = self.peers.get_mut(&peer) {
+            state.requests_heads_next = true;
         }
     }
 
@@ -107,9 +123,7 @@ impl<S: Store> Replica<S> {
         page: Page,
     ) -> Result<(), S::Error> {
         let was_fetching = self.fetches.get(&agency).is_some();
-        let held_head_id =
-            |replica: &Self| Some(replica.catalogues.get(&agency)?.head.as_ref()?.id());
-        let held_before = held_head_id(self);
+        let held_id_before = self.catalogues.held_head(&agency).map(Head::id);
         let head = match self.read_head(peer, agency, page.head.clone()) {
             Ok(head) => head,
             Err(reason) => {
@@ -118,17 +132,20 @@ impl<S: Store> Replica<S> {
             }
         };
 
-        if !was_fetching && self.fetches.get(&agency).is_some() {
+        let has_started_fetch = !was_fetching && self.fetches.get(&agency).is_some();
+        let has_new_held_head = self.catalogues.held_head(&agency).map(Head::id) != held_id_before;
+        if has_started_fetch {
             self.mark_found_by_round(agency);
             if self.may_fetch_at(&agency) <= self.now {
-                self.on_page(peer, (agency, after), page)?;
+                self.on_page(peer, agency, after, page)?;
             }
-        } else if held_head_id(self) != held_before {
+        } else if has_new_held_head {
             // The head needed no records, so there is no fetch whose end would pass it on.
             self.begin_rounds();
         }
 
-        if head.is_some_and(|head| head.position() >= until) {
+        let matches_summary = head.is_some_and(|head| head.position() >= until);
+        if matches_summary {
             self.send_prefetches(peer);
         } else {
             self.fall_back_to_heads(peer, Some(agency));

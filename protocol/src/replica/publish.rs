@@ -5,10 +5,12 @@
 
 use std::collections::BTreeMap;
 
+use super::serve::ITEM_OVERHEAD_BYTES;
 use super::{Event, GateState, Output, Replica, Sabotage};
+use crate::agency::Signer;
 use crate::catalogue::Catalogue;
 use crate::head::{Commitment, Head};
-use crate::id::{AgencyId, HeadId};
+use crate::id::{AgencyId, EntityId, HeadId};
 use crate::limits::{
     ANNOUNCEMENT_BYTES_MAX, BYTES_PER_AGENCY_MAX, HEARTBEAT_WITHIN, RECORD_BYTES_MAX,
     WITHDRAWAL_KEPT,
@@ -91,6 +93,9 @@ type ChangedStatements = (Vec<Statement>, Vec<Record>);
 /// The maximum size of a signed record apart from its body.
 const ENVELOPE_BYTES_MAX: usize = 1024;
 
+/// The floor of a head that prunes no more withdrawals than the previous one.
+const NO_PRUNING: u64 = 0;
+
 impl<S: Store> Replica<S> {
     /// Publishes statements, and returns the actions that announce them. A statement that is
     /// already published is not signed again. Of several statements about one entity, the last
@@ -130,50 +135,58 @@ impl<S: Store> Replica<S> {
             return Err(PublishError::KeyReplaced);
         }
 
-        let held = self.catalogues.get(&agency).ok_or(PublishError::NoAgency)?;
-        let offered = statements.len();
-        let (statements, replaced) = self.changed_statements(&agency, statements)?;
-        let mut catalogue = held.clone();
-        if statements.is_empty()
+        let mut catalogue = self.catalogues.get(&agency).ok_or(PublishError::NoAgency)?.clone();
+        let submitted = statements.len();
+        let (changed, replaced) = self.changed_statements(&agency, statements)?;
+        if changed.is_empty()
             && let Some(head) = &catalogue.head
         {
-            let position = head.position();
-            return Ok(Published { position, signed: 0, unchanged: offered });
+            return Ok(Published { position: head.position(), signed: 0, unchanged: submitted });
         }
 
         for record in &replaced {
             catalogue.remove(record);
         }
-        let signed = statements.len();
-        let remaining = catalogue.live_count.saturating_add(catalogue.withdrawal_count);
-        let records = remaining.saturating_add(u64::try_from(signed).unwrap_or(u64::MAX));
-        let records_max = self.records_max(&agency);
+        self.check_size_quota(&catalogue, &changed)?;
+
+        let remove = replaced.iter().map(Record::position).collect();
+        let position = self.sign(catalogue, remove, &changed, NO_PRUNING)?;
+        Ok(Published { position, signed: changed.len(), unchanged: submitted - changed.len() })
+    }
+
+    /// Checks that a catalogue stays within its quotas if these statements are added to it.
+    fn check_size_quota(
+        &self,
+        catalogue: &Catalogue,
+        statements: &[Statement],
+    ) -> Result<(), PublishError<S::Error>> {
+        let added_records = u64::try_from(statements.len()).unwrap_or(u64::MAX);
+        let records = catalogue.record_count().saturating_add(added_records);
+        let records_max = self.records_max(&catalogue.id());
         if records > records_max {
             return Err(PublishError::TooMany { records, records_max });
         }
 
-        let length = |statement: &Statement| statement.body.len() + ENVELOPE_BYTES_MAX;
-        let added: usize = statements.iter().map(length).sum();
-        let bytes = catalogue.bytes.saturating_add(u64::try_from(added).unwrap_or(u64::MAX));
+        let added_bytes: usize = statements.iter().map(max_record_bytes).sum();
+        let bytes = catalogue.bytes.saturating_add(u64::try_from(added_bytes).unwrap_or(u64::MAX));
         if bytes > BYTES_PER_AGENCY_MAX {
             return Err(PublishError::TooMuch { bytes });
         }
-
-        let remove = replaced.iter().map(Record::position).collect();
-        let position = self.sign(catalogue, remove, &statements, 0)?;
-        Ok(Published { position, signed, unchanged: offered - signed })
+        Ok(())
     }
 
     /// Signs a new head for the current set, and prunes expired withdrawals.
     pub(super) fn heartbeat(&mut self) -> Result<(), S::Error> {
         let Some(agency) = self.own_agency() else { return Ok(()) };
-        let Some(held) = self.catalogues.get(&agency) else { return Ok(()) };
-        let mut catalogue = held.clone();
+        let Some(mut catalogue) = self.catalogues.get(&agency).cloned() else { return Ok(()) };
+
+        // Expired withdrawals are pruned, and the head's floor tells other nodes up to where.
         let mut remove = Vec::new();
-        let mut floor = 0;
+        let mut floor = NO_PRUNING;
         for position in self.store.withdrawals_through(&agency, u64::MAX)? {
             let Some(record) = self.store.record(&agency, position)? else { continue };
-            if record.issued_at().after(WITHDRAWAL_KEPT) > self.now {
+            let is_expired = record.issued_at().after(WITHDRAWAL_KEPT) <= self.now;
+            if !is_expired {
                 break;
             }
             catalogue.remove(&record);
@@ -197,7 +210,7 @@ impl<S: Store> Replica<S> {
         // The last statement about an entity wins, and the caller's order is restored at the end.
         let mut last_by_entity = BTreeMap::new();
         for (order, statement) in statements.into_iter().enumerate() {
-            if statement.body.len() + ENVELOPE_BYTES_MAX > RECORD_BYTES_MAX {
+            if max_record_bytes(&statement) > RECORD_BYTES_MAX {
                 let bytes = statement.body.len();
                 return Err(PublishError::TooLarge { iri: statement.iri, bytes });
             }
@@ -207,27 +220,27 @@ impl<S: Store> Replica<S> {
         let mut changed = Vec::new();
         let mut replaced = Vec::new();
         for (entity, (order, statement)) in last_by_entity {
-            let held = match self.store.position(agency, &entity)? {
-                Some(position) => self.store.record(agency, position)?,
-                None => None,
-            };
-            let is_withdrawal = statement.kind == RecordKind::Withdrawal;
-            let is_unchanged = match &held {
-                Some(held) => {
-                    held.kind() == statement.kind
-                        && (is_withdrawal || held.body() == statement.body)
-                }
-                // There is nothing to withdraw.
-                None => is_withdrawal,
-            };
-            if !is_unchanged {
-                replaced.extend(held);
+            let stored = self.stored_record(agency, &entity)?;
+            if !is_already_published(&statement, stored.as_ref()) {
+                replaced.extend(stored);
                 changed.push((order, statement));
             }
         }
 
         changed.sort_by_key(|(order, _)| *order);
         Ok((changed.into_iter().map(|(_, statement)| statement).collect(), replaced))
+    }
+
+    /// Returns the stored record about an entity.
+    pub(super) fn stored_record(
+        &self,
+        agency: &AgencyId,
+        entity: &EntityId,
+    ) -> Result<Option<Record>, S::Error> {
+        match self.store.position(agency, entity)? {
+            Some(position) => self.store.record(agency, position),
+            None => Ok(None),
+        }
     }
 
     /// Signs the statements and a head, then commits, flushes and announces them. `catalogue` must
@@ -243,22 +256,10 @@ impl<S: Store> Replica<S> {
             return Ok(Position::START);
         };
 
-        let mark = self.store.high_water()?;
-        let mut position = mark.reserved.max(mark.published).max(catalogue.cursor);
-        // The head takes the position after its records.
-        let count = u64::try_from(statements.len()).unwrap_or(u64::MAX).saturating_add(1);
-        let head_position =
-            Position { epoch: position.epoch, seq: position.seq.saturating_add(count) };
-        if !head_position.is_within_key(signer.key_index) {
-            if let Some(own) = &mut self.own {
-                own.is_key_used_up = true;
-            }
-            return Err(PublishError::KeyUsedUp);
-        }
-        if !self.has(Sabotage::ForgetPositions) {
-            self.store.set_high_water(HighWater { reserved: head_position, ..mark })?;
-        }
+        let (last_used, head_position) =
+            self.reserve_positions(&signer, catalogue.cursor, statements.len())?;
 
+        let mut position = last_used;
         let mut records = Vec::with_capacity(statements.len());
         for statement in statements {
             position = position.next();
@@ -267,61 +268,126 @@ impl<S: Store> Replica<S> {
             records.push(record);
         }
 
-        let previous = catalogue.head.as_ref();
-        let commitment = Commitment {
-            position: head_position,
-            floor: floor.max(previous.map_or(0, |head| head.commitment().floor)),
-            live_count: catalogue.live_count,
-            withdrawal_count: catalogue.withdrawal_count,
-            bytes: catalogue.bytes,
-            digest: catalogue.set.digest(),
-            previous: previous.map_or(HeadId::NONE, Head::id),
-            issued_at: self.now,
-            heartbeat_by: self.now.after(HEARTBEAT_WITHIN),
-        };
+        let commitment = next_commitment(&catalogue, head_position, floor, self.now);
         let head = Head::sign(&signer, &self.federation, &commitment);
         Self::adopt_head(&mut catalogue, &head);
 
         // Anyone can listen to gossip. If guests may not read, it carries no records, and members
         // request them.
-        let gossiped: &[Record] = if self.federation().may_read(None) { &records } else { &[] };
-        let announcement = announcement(&catalogue, &head, gossiped);
+        let may_guests_read = self.federation().may_read(None);
+        let gossiped: &[Record] = if may_guests_read { &records } else { &[] };
+        let announcement = encode_announcement(&catalogue, &head, gossiped);
 
-        let changed = records.len();
-        let agency = signer.agency();
+        self.commit_own(catalogue, remove, records)?;
+        self.outputs.push(Output::Announce(announcement));
+        Ok(head_position)
+    }
+
+    /// Reserves positions on disk for some records and their head. Returns the position before the
+    /// first record, and that of the head.
+    fn reserve_positions(
+        &mut self,
+        signer: &Signer,
+        cursor: Position,
+        record_count: usize,
+    ) -> Result<(Position, Position), PublishError<S::Error>> {
+        let high_water = self.store.high_water()?;
+        let last_used = high_water.reserved.max(high_water.published).max(cursor);
+        // The head takes the position after its records.
+        let positions_needed = u64::try_from(record_count).unwrap_or(u64::MAX).saturating_add(1);
+        let head_position =
+            Position { seq: last_used.seq.saturating_add(positions_needed), ..last_used };
+
+        if !head_position.is_within_key(signer.key_index) {
+            if let Some(own) = &mut self.own {
+                own.is_key_used_up = true;
+            }
+            return Err(PublishError::KeyUsedUp);
+        }
+        if !self.has(Sabotage::ForgetPositions) {
+            self.store.set_high_water(HighWater { reserved: head_position, ..high_water })?;
+        }
+        Ok((last_used, head_position))
+    }
+
+    /// Commits and flushes our own catalogue at its new head, marks that head as published, and emits
+    /// the events.
+    fn commit_own(
+        &mut self,
+        catalogue: Catalogue,
+        remove: Vec<Position>,
+        records: Vec<Record>,
+    ) -> Result<(), S::Error> {
+        let agency = catalogue.id();
+        let position = catalogue.held_position();
+        let record_count = records.len();
+
         let put = records.into_iter().map(|record| (record, Standing::Verified)).collect();
-        let batch = Batch { remove, put, ..Batch::of(catalogue.clone(), self.now) };
-        self.store.commit(batch)?;
+        self.store.commit(Batch { remove, put, ..Batch::of(catalogue.clone(), self.now) })?;
         if !self.has(Sabotage::SkipFlush) {
             self.store.flush()?;
         }
-        self.store
-            .set_high_water(HighWater { reserved: head_position, published: head_position })?;
+        self.store.set_high_water(HighWater { reserved: position, published: position })?;
 
-        let superseded =
-            self.catalogues.committed(catalogue).and_then(|superseded| superseded.head);
-        self.former.entry(agency).or_default().extend(superseded);
-        self.trim_former_heads(agency);
+        let previous = self.catalogues.replace_with_committed(catalogue);
+        self.remember_former_head(agency, previous.and_then(|previous| previous.head));
 
-        if changed > 0 {
-            let event = Event::Changed { agency, records: changed, from: None };
+        if record_count > 0 {
+            let event = Event::Changed { agency, records: record_count, from: None };
             self.outputs.push(Output::Event(event));
         }
-        self.outputs.push(Output::Event(Event::Completed { agency, position: head_position }));
-        self.outputs.push(Output::Announce(announcement));
-        Ok(head_position)
+        self.outputs.push(Output::Event(Event::Completed { agency, position }));
+        Ok(())
+    }
+}
+
+/// Returns an upper bound on the size of a statement's signed record.
+fn max_record_bytes(statement: &Statement) -> usize {
+    statement.body.len() + ENVELOPE_BYTES_MAX
+}
+
+/// Returns whether a statement would change nothing, given the stored record about its entity.
+fn is_already_published(statement: &Statement, stored: Option<&Record>) -> bool {
+    let is_withdrawal = statement.kind == RecordKind::Withdrawal;
+    match stored {
+        Some(stored) => {
+            stored.kind() == statement.kind && (is_withdrawal || stored.body() == statement.body)
+        }
+        // There is nothing to withdraw.
+        None => is_withdrawal,
+    }
+}
+
+/// Returns the commitment of the head that follows the held one, for the catalogue's current set.
+fn next_commitment(
+    catalogue: &Catalogue,
+    position: Position,
+    floor: u64,
+    now: Timestamp,
+) -> Commitment {
+    Commitment {
+        position,
+        floor: floor.max(catalogue.held_floor()),
+        live_count: catalogue.live_count,
+        withdrawal_count: catalogue.withdrawal_count,
+        bytes: catalogue.bytes,
+        digest: catalogue.set.digest(),
+        previous: catalogue.head.as_ref().map_or(HeadId::NONE, Head::id),
+        issued_at: now,
+        heartbeat_by: now.after(HEARTBEAT_WITHIN),
     }
 }
 
 /// Encodes the announcement of a head, with the records if they fit.
-fn announcement(catalogue: &Catalogue, head: &Head, records: &[Record]) -> Vec<u8> {
+fn encode_announcement(catalogue: &Catalogue, head: &Head, records: &[Record]) -> Vec<u8> {
     let mut announcement = Announcement {
         statements: catalogue.agency.statements().to_vec(),
         head: head.bytes().to_vec(),
         records: Vec::new(),
     };
 
-    let record_bytes: usize = records.iter().map(|record| record.bytes().len() + 8).sum();
+    let record_bytes: usize =
+        records.iter().map(|record| record.bytes().len() + ITEM_OVERHEAD_BYTES).sum();
     let without_records = announcement.encode();
     if without_records.len() + record_bytes > ANNOUNCEMENT_BYTES_MAX {
         return without_records;

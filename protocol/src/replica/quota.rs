@@ -77,10 +77,10 @@ pub struct ThrottledAgency {
 #[derive(Debug)]
 struct Usage {
     /// The budget for heads forwarded by gossip.
-    passed: Bucket,
+    gossiped_heads: Bucket,
     /// The budget for completed heads. It is separate so that gossip at the full rate cannot starve
     /// fetching.
-    completed: Bucket,
+    completed_heads: Bucket,
     /// The budget for changed or withdrawn records.
     changes: Bucket,
     throttled_since: Option<Timestamp>,
@@ -90,8 +90,8 @@ impl Default for Usage {
     fn default() -> Self {
         let heads = Bucket::new(HEADS_PER_AGENCY_BURST, 1, HEAD_PER_AGENCY_EVERY);
         Self {
-            passed: heads,
-            completed: heads,
+            gossiped_heads: heads,
+            completed_heads: heads,
             changes: Bucket::new(CHANGES_PER_AGENCY_BURST, CHANGES_PER_AGENCY_A_DAY, DAY),
             throttled_since: None,
         }
@@ -100,7 +100,7 @@ impl Default for Usage {
 
 impl Usage {
     fn is_idle(&self, now: Timestamp) -> bool {
-        let buckets = [&self.passed, &self.completed, &self.changes];
+        let buckets = [&self.gossiped_heads, &self.completed_heads, &self.changes];
         self.throttled_since.is_none() && buckets.into_iter().all(|bucket| bucket.is_full(now))
     }
 }
@@ -129,58 +129,69 @@ impl<S: Store> Replica<S> {
 
     /// Returns the agencies whose fetch is delayed by a quota.
     pub fn throttled_agencies(&self) -> Vec<ThrottledAgency> {
-        let waiting = self.catalogues.iter().filter_map(|catalogue| {
-            let (quota, at) = self.over_quota(catalogue)?;
+        let mut throttled = Vec::new();
+        for catalogue in self.catalogues.iter() {
+            let Some((quota, ends_at)) = self.quota_delay(catalogue) else { continue };
             let agency = catalogue.id();
             let usage = self.quotas.0.get(&agency);
             let since = usage.and_then(|usage| usage.throttled_since).unwrap_or(self.now);
-            Some(ThrottledAgency { agency, quota, since, until: (at < NEVER).then_some(at) })
-        });
-        waiting.collect()
+            let until = (ends_at < NEVER).then_some(ends_at);
+            throttled.push(ThrottledAgency { agency, quota, since, until });
+        }
+        throttled
     }
 
     /// Returns when an agency's claimed head may be fetched, which is now unless it exceeds a
     /// quota.
     pub(super) fn may_fetch_at(&self, agency: &AgencyId) -> Timestamp {
         let catalogue = self.catalogues.get(agency);
-        let over = catalogue.and_then(|catalogue| self.over_quota(catalogue));
+        let over = catalogue.and_then(|catalogue| self.quota_delay(catalogue));
         over.map_or(self.now, |(_, at)| at)
     }
 
     /// Charges an agency for a new gossiped head. Returns whether the head may be forwarded and its
     /// records applied.
-    pub(super) fn spend_head(&mut self, agency: AgencyId) -> bool {
+    pub(super) fn try_spend_head_budget(&mut self, agency: AgencyId) -> bool {
         let now = self.now;
         if self.own_agency() == Some(agency) {
             return true;
         }
         let Some(catalogue) = self.catalogues.get(&agency) else { return true };
-        let is_over_quota = self.over_quota(catalogue).is_some();
+        let is_over_quota = self.quota_delay(catalogue).is_some();
         let usage = self.quotas.usage(agency, now);
-        let may_forward = !is_over_quota && usage.passed.take(1, now);
-        usage.throttled_since =
-            if may_forward { None } else { usage.throttled_since.or(Some(now)) };
+        let may_forward = !is_over_quota && usage.gossiped_heads.take(1, now);
+        if may_forward {
+            usage.throttled_since = None;
+        } else {
+            usage.throttled_since.get_or_insert(now);
+        }
         may_forward
     }
 
     /// Charges a commit to its agency's budgets.
-    pub(super) fn note_commit(&mut self, catalogue: &Catalogue, changes: usize, completed: bool) {
+    pub(super) fn charge_commit(
+        &mut self,
+        catalogue: &Catalogue,
+        changes: usize,
+        has_new_head: bool,
+    ) {
         let agency = catalogue.id();
         let now = self.now;
-        if self.own_agency() == Some(agency) || (changes == 0 && !completed) {
+        if self.own_agency() == Some(agency) || (changes == 0 && !has_new_head) {
             return;
         }
 
-        let floor = |held: &Catalogue| held.head.as_ref().map_or(0, |head| head.commitment().floor);
-        let is_pruned = floor(catalogue) > self.catalogues.get(&agency).map_or(0, floor);
-        let records = catalogue.live_count.saturating_add(catalogue.withdrawal_count);
-        let scanned = if is_pruned { records / SCANNED_RECORDS_PER_CHANGE } else { 0 };
-        let changes = u64::try_from(changes).unwrap_or(u64::MAX).saturating_add(scanned);
+        // Finding the withdrawals that a head prunes scans all the agency's records.
+        let previous_floor = self.catalogues.get(&agency).map_or(0, Catalogue::held_floor);
+        let is_pruned = catalogue.held_floor() > previous_floor;
+        let scan_cost =
+            if is_pruned { catalogue.record_count() / SCANNED_RECORDS_PER_CHANGE } else { 0 };
+        let changes = u64::try_from(changes).unwrap_or(u64::MAX).saturating_add(scan_cost);
 
         let usage = self.quotas.usage(agency, now);
         usage.changes.charge(changes, now);
-        if completed {
-            usage.completed.charge(1, now);
+        if has_new_head {
+            usage.completed_heads.charge(1, now);
             if catalogue.claimed.is_none() {
                 usage.throttled_since = None;
             }
@@ -188,7 +199,7 @@ impl<S: Store> Replica<S> {
     }
 
     /// Returns the quota that delays fetching an agency's claimed head, and when the delay ends.
-    fn over_quota(&self, catalogue: &Catalogue) -> Option<(Quota, Timestamp)> {
+    fn quota_delay(&self, catalogue: &Catalogue) -> Option<(Quota, Timestamp)> {
         let agency = catalogue.id();
         let now = self.now;
         let claimed = catalogue.claimed.as_ref()?;
@@ -203,15 +214,16 @@ impl<S: Store> Replica<S> {
             return Some((quota, NEVER));
         }
 
-        let held = catalogue.head.as_ref()?;
+        let held_head = catalogue.head.as_ref()?;
         let usage = self.quotas.0.get(&agency)?;
-        let changes = (Quota::Changes, usage.changes.ready_at(1, now));
-        let heads = (Quota::Heads, usage.completed.ready_at(1, now));
-        let exceeded = [changes, heads].into_iter().filter(|(_, at)| *at > now);
-        let longest_delay = exceeded.max_by_key(|(_, at)| *at)?;
+        let changes_delay = (Quota::Changes, usage.changes.ready_at(1, now));
+        let heads_delay = (Quota::Heads, usage.completed_heads.ready_at(1, now));
+        let delays =
+            [changes_delay, heads_delay].into_iter().filter(|(_, ready_at)| *ready_at > now);
+        let longest_delay = delays.max_by_key(|(_, ready_at)| *ready_at)?;
 
         // A fetch in progress is always finished. This is checked last because it computes a hash.
-        catalogue.fulfils(held).then_some(longest_delay)
+        catalogue.fulfils(held_head).then_some(longest_delay)
     }
 
     /// Returns whether an agency's claimed head exceeds its quota, so that its records are not

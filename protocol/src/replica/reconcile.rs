@@ -13,7 +13,7 @@ use super::{Event, Output, Replica, Sabotage};
 use crate::catalogue::Catalogue;
 use crate::federation::Admittance;
 use crate::fork::Fork;
-use crate::head::{Head, Rank};
+use crate::head::Head;
 use crate::id::{AgencyId, NodeId, first_eight, hash};
 use crate::limits::{
     AGENCIES_PER_MESSAGE_MAX, BUCKET_STEPS_BACK_MAX, PROMISES_PER_ROUND_MAX,
@@ -72,6 +72,22 @@ enum FollowUp {
     Prefetch(Prefetch),
 }
 
+/// A bucket for which a peer has another digest than we do.
+struct DifferingBucket<'a> {
+    index: u8,
+    /// Our catalogues in it.
+    catalogues: Vec<&'a Catalogue>,
+    their_digest: [u8; 8],
+}
+
+/// The replacement of an agency's head by a newer one.
+struct HeadChange<'a> {
+    /// The place of the agency's catalogue in its bucket.
+    catalogue_index: usize,
+    former_head: &'a Head,
+    replaced_at: Timestamp,
+}
+
 impl<S: Store> Replica<S> {
     pub(super) fn connected(&mut self, peer: NodeId) {
         self.peers.entry(peer).or_default();
@@ -85,8 +101,8 @@ impl<S: Store> Replica<S> {
 
     pub(super) fn disconnected(&mut self, peer: NodeId) {
         let sent_to_peer = self.pending.iter().filter(|(_, (to, _))| *to == peer);
-        let lost: Vec<u64> = sent_to_peer.map(|(id, _)| *id).collect();
-        for id in lost {
+        let lost_requests: Vec<u64> = sent_to_peer.map(|(id, _)| *id).collect();
+        for id in lost_requests {
             self.on_failure(id, false);
         }
         self.peers.remove(&peer);
@@ -132,19 +148,19 @@ impl<S: Store> Replica<S> {
         self.pending.contains_key(&id)
     }
 
-    fn settled(&mut self, id: u64) -> Option<(NodeId, Purpose)> {
+    fn settle_request(&mut self, id: u64) -> Option<(NodeId, Purpose)> {
         let (peer, purpose) = self.pending.remove(&id)?;
         if let Some(state) = self.peers.get_mut(&peer) {
             state.in_flight = state.in_flight.saturating_sub(1);
         }
         if let Purpose::Catalogue(agency, _) = &purpose {
-            self.fetches.settled(agency, id);
+            self.fetches.settle_request(agency, id);
         }
         Some((peer, purpose))
     }
 
     pub(super) fn on_failure(&mut self, id: u64, malformed: bool) {
-        let Some((peer, purpose)) = self.settled(id) else { return };
+        let Some((peer, purpose)) = self.settle_request(id) else { return };
         if malformed {
             self.blame(peer, "an answer that cannot be read");
         }
@@ -154,14 +170,12 @@ impl<S: Store> Replica<S> {
             Purpose::OwnHead => self.on_own_head_failed(peer),
             Purpose::Membership => self.greet_again(peer),
             // A head may get through where a page does not.
-            Purpose::Prefetch(_) => {
-                self.peers.entry(peer).and_modify(|state| state.requests_heads_next = true);
-            }
+            Purpose::Prefetch(_) => self.request_heads_next_round(peer),
             Purpose::Status | Purpose::Summaries | Purpose::Heads | Purpose::Rescue { .. } => {}
         }
 
-        let at = self.now.after(self.chance.jittered(RECONCILE_RETRY));
-        self.plan_round(peer, at);
+        let retry_at = self.now.after(self.chance.jittered(RECONCILE_RETRY));
+        self.plan_round(peer, retry_at);
     }
 
     /// Schedules a round with a peer for `at`, unless an earlier one is scheduled.
@@ -191,7 +205,7 @@ impl<S: Store> Replica<S> {
 
     pub(super) fn on_response(&mut self, id: u64, response: Response) -> Result<(), S::Error> {
         let is_outdated = self.is_for_ended_repair(id);
-        let Some((peer, purpose)) = self.settled(id) else { return Ok(()) };
+        let Some((peer, purpose)) = self.settle_request(id) else { return Ok(()) };
         if is_outdated {
             return Ok(());
         }
@@ -203,12 +217,8 @@ impl<S: Store> Replica<S> {
             }
             (Purpose::Status, Response::Buckets(theirs)) => self.compare_buckets(peer, &theirs),
             (Purpose::Status | Purpose::Summaries, Response::Summaries(theirs)) => {
-                let has_bucket = purpose == Purpose::Summaries
-                    && self.peers.get(&peer).is_some_and(|state| state.has_own_bucket);
-                let knows_own = has_bucket || self.has_newest_own(&theirs);
-                let event = Event::Reconciled { peer, same: false, knows_own };
-                self.outputs.push(Output::Event(event));
-                self.compare_summaries(peer, &theirs);
+                let follows_buckets = purpose == Purpose::Summaries;
+                self.on_summaries(peer, &theirs, follows_buckets);
             }
             (Purpose::Heads, Response::Heads(heads)) => {
                 if let Some(answered) = self.on_heads(peer, heads) {
@@ -220,10 +230,10 @@ impl<S: Store> Replica<S> {
             }
             (Purpose::OwnHead, Response::Heads(heads)) => self.on_own_head(peer, heads),
             (Purpose::Catalogue(agency, Step::Page { after }), Response::Page(page)) => {
-                self.on_page(peer, (agency, after), page)?;
+                self.on_page(peer, agency, after, page)?;
             }
             (Purpose::Catalogue(agency, Step::Map), Response::Map { head, positions, more }) => {
-                self.on_map(peer, agency, head, (positions, more))?;
+                self.on_map(peer, agency, head, positions, more)?;
             }
             (Purpose::Catalogue(agency, Step::Records), Response::Records { head, records }) => {
                 self.on_repair_records(peer, agency, &head, records)?;
@@ -232,7 +242,7 @@ impl<S: Store> Replica<S> {
                 self.on_membership(peer, answer)?;
             }
             (Purpose::Rescue { after, shown }, Response::Page(page)) => {
-                self.on_rescued_page(peer, (after, shown), page);
+                self.on_rescued_page(peer, after, shown, page);
             }
             (purpose, Response::NotReady | Response::Membership(Answer::Denied)) => {
                 self.on_declined(peer, purpose);
@@ -240,6 +250,17 @@ impl<S: Store> Replica<S> {
             _ => self.blame(peer, "an answer to another question"),
         }
         Ok(())
+    }
+
+    /// Reports the end of a round whose roots differed, and requests what the summaries show to be
+    /// missing.
+    fn on_summaries(&mut self, peer: NodeId, summaries: &[Summary], follows_buckets: bool) {
+        // The summaries omit our own agency if its bucket matched.
+        let has_own_bucket_matched =
+            follows_buckets && self.peers.get(&peer).is_some_and(|state| state.has_own_bucket);
+        let knows_own = has_own_bucket_matched || self.has_newest_own(summaries);
+        self.outputs.push(Output::Event(Event::Reconciled { peer, same: false, knows_own }));
+        self.compare_summaries(peer, summaries);
     }
 
     /// Handles a peer that declined a request, because we exceeded its budget, it lacks the data,
@@ -255,74 +276,86 @@ impl<S: Store> Replica<S> {
         }
     }
 
-    fn compare_buckets(&mut self, peer: NodeId, theirs: &[[u8; 8]]) {
-        let own = self.own_agency().map(|own| *own.as_bytes());
-        let mut buckets = Vec::new();
-        let mut knows_own = own.is_some();
-        let mut same = true;
-        let digests = self.buckets().into_iter().zip(theirs);
-        for ((bucket, held), (ours, theirs)) in (0..=u8::MAX).zip(self.by_bucket()).zip(digests) {
-            if ours == *theirs {
-                continue;
-            }
+    fn compare_buckets(&mut self, peer: NodeId, their_digests: &[[u8; 8]]) {
+        let own_bucket = self.own_agency().map(|agency| bucket_of(&agency));
+        let differing = self.differing_buckets(their_digests);
+        let knows_own =
+            own_bucket.is_some_and(|own| differing.iter().all(|bucket| bucket.index != own));
 
-            let heads: Vec<_> = held.iter().map(|catalogue| self.digest_input(catalogue)).collect();
+        let mut wanted = Vec::new();
+        for bucket in &differing {
             // A peer's heads for our own agency matter even if they are old.
-            let is_own = own.is_some_and(|[first, ..]| first == bucket);
-            knows_own = knows_own && !is_own;
-            same = false;
-            if is_own || !self.is_earlier_bucket(&held, heads, *theirs) {
-                buckets.push(bucket);
+            if Some(bucket.index) == own_bucket || !self.is_peer_merely_behind(bucket) {
+                wanted.push(bucket.index);
             }
         }
+        let same = differing.is_empty();
 
         if let Some(state) = self.peers.get_mut(&peer) {
             state.has_own_bucket = knows_own;
         }
-        if !buckets.is_empty() {
-            self.send_request(peer, Purpose::Summaries, Request::Summaries { buckets });
+        if !wanted.is_empty() {
+            self.send_request(peer, Purpose::Summaries, Request::Summaries { buckets: wanted });
         } else if !same {
             self.outputs.push(Output::Event(Event::Reconciled { peer, same, knows_own }));
         }
     }
 
+    fn differing_buckets(&self, their_digests: &[[u8; 8]]) -> Vec<DifferingBucket<'_>> {
+        let our_buckets = (0..=u8::MAX).zip(self.catalogues_by_bucket());
+        let digest_pairs = self.bucket_digests().into_iter().zip(their_digests.iter().copied());
+
+        let mut differing = Vec::new();
+        for ((index, catalogues), (our_digest, their_digest)) in our_buckets.zip(digest_pairs) {
+            if our_digest != their_digest {
+                differing.push(DifferingBucket { index, catalogues, their_digest });
+            }
+        }
+        differing
+    }
+
     /// Returns whether a peer's bucket equals ours without the most recent heads. If so, the peer
     /// has no head that we have not seen, and its summaries would add nothing.
-    fn is_earlier_bucket(
-        &self,
-        held: &[&Catalogue],
-        mut heads: Vec<Vec<u8>>,
-        theirs: [u8; 8],
-    ) -> bool {
+    fn is_peer_merely_behind(&self, bucket: &DifferingBucket<'_>) -> bool {
         // While a fetch is pending, summaries show which peers are sources.
-        if held.iter().any(|held| held.claimed.is_some()) {
+        if bucket.catalogues.iter().any(|catalogue| catalogue.claimed.is_some()) {
             return false;
         }
 
-        let mut replacements = Vec::new();
-        for (index, catalogue) in held.iter().enumerate() {
-            if !matches!(self.admittance(&catalogue.id()), Admittance::Full) {
-                continue;
+        // Undo the latest changes of head one by one, and compare the digest after each.
+        let mut digest_inputs = self.digest_inputs(&bucket.catalogues);
+        for change in self.latest_head_changes(&bucket.catalogues) {
+            if let Some(input) = digest_inputs.get_mut(change.catalogue_index) {
+                let former_head = change.former_head;
+                *input = encode_heads(&former_head.agency(), [Some(former_head), None, None]);
             }
-            // Each former head is paired with the head that replaced it, newest first.
-            let former = self.former.get(&catalogue.id()).into_iter().flatten().rev();
-            let successors = catalogue.head.iter().chain(former.clone());
-            for (head, successor) in former.zip(successors).take(BUCKET_STEPS_BACK_MAX) {
-                replacements.push((successor.commitment().issued_at, index, head));
-            }
-        }
-
-        // Undo the latest replacements one by one, and compare the digest after each.
-        replacements.sort_by_key(|(replaced_at, ..)| core::cmp::Reverse(*replaced_at));
-        for (_, index, head) in replacements.into_iter().take(BUCKET_STEPS_BACK_MAX) {
-            if let Some(known) = heads.get_mut(index) {
-                *known = encode_heads(&head.agency(), [Some(head), None, None]);
-            }
-            if digest(&heads) == theirs {
+            if bucket_digest(&digest_inputs) == bucket.their_digest {
                 return true;
             }
         }
         false
+    }
+
+    /// Returns the most recent changes of head among these catalogues, the newest first.
+    fn latest_head_changes<'a>(&'a self, catalogues: &[&'a Catalogue]) -> Vec<HeadChange<'a>> {
+        let mut changes = Vec::new();
+        for (catalogue_index, catalogue) in catalogues.iter().enumerate() {
+            if self.admittance(&catalogue.id()) != Admittance::Full {
+                continue;
+            }
+            // Each former head is paired with the head that replaced it, newest first.
+            let former_heads = self.former_heads_of(&catalogue.id()).rev();
+            let successors = catalogue.head.iter().chain(former_heads.clone());
+            for (former_head, successor) in former_heads.zip(successors).take(BUCKET_STEPS_BACK_MAX)
+            {
+                let replaced_at = successor.commitment().issued_at;
+                changes.push(HeadChange { catalogue_index, former_head, replaced_at });
+            }
+        }
+
+        changes.sort_by_key(|change| core::cmp::Reverse(change.replaced_at));
+        changes.truncate(BUCKET_STEPS_BACK_MAX);
+        changes
     }
 
     /// Returns whether these summaries include our own agency's newest head.
@@ -332,23 +365,23 @@ impl<S: Store> Replica<S> {
         newest.is_some_and(|newest| theirs.contains(&newest))
     }
 
-    /// Returns the digest of each bucket of known heads. A bucket is the first byte of an agency's
-    /// id.
-    pub(super) fn buckets(&self) -> Vec<[u8; 8]> {
-        let bucket_digest = |bucket: &Vec<&Catalogue>| {
-            let heads: Vec<_> =
-                bucket.iter().map(|catalogue| self.digest_input(catalogue)).collect();
-            digest(&heads)
-        };
-        let cached = &self.catalogues.digests().buckets;
-        cached.get_or_init(|| self.by_bucket().iter().map(bucket_digest).collect()).clone()
+    /// Returns the digest of each bucket of known heads.
+    pub(super) fn bucket_digests(&self) -> Vec<[u8; 8]> {
+        let digests = self.catalogues.digests().buckets.get_or_init(|| {
+            let buckets = self.catalogues_by_bucket();
+            buckets.iter().map(|bucket| bucket_digest(&self.digest_inputs(bucket))).collect()
+        });
+        digests.clone()
     }
 
-    fn by_bucket(&self) -> Vec<Vec<&Catalogue>> {
+    fn digest_inputs(&self, catalogues: &[&Catalogue]) -> Vec<Vec<u8>> {
+        catalogues.iter().map(|catalogue| self.digest_input(catalogue)).collect()
+    }
+
+    fn catalogues_by_bucket(&self) -> Vec<Vec<&Catalogue>> {
         let mut buckets = vec![Vec::new(); BUCKETS];
-        for catalogue in self.catalogues.iter().filter(|held| self.is_compared(&held.id())) {
-            let [bucket, ..] = *catalogue.id().as_bytes();
-            if let Some(bucket) = buckets.get_mut(usize::from(bucket)) {
+        for catalogue in self.compared_catalogues() {
+            if let Some(bucket) = buckets.get_mut(usize::from(bucket_of(&catalogue.id()))) {
                 bucket.push(catalogue);
             }
         }
@@ -357,12 +390,13 @@ impl<S: Store> Replica<S> {
 
     /// Requests the heads that are newer than ours, and unknown heads of the same epoch, which may
     /// prove a fork.
-    fn compare_summaries(&mut self, peer: NodeId, theirs: &[Summary]) {
-        let mut wanted = Vec::new();
+    fn compare_summaries(&mut self, peer: NodeId, summaries: &[Summary]) {
+        let mut wanted_heads = Vec::new();
         let mut prefetches = Vec::new();
-        for shown @ Summary(agency, ..) in theirs {
-            match self.compare_summary(peer, shown) {
-                Some(FollowUp::RequestHeads) => wanted.push(*agency),
+        for summary in summaries {
+            let Summary(agency, ..) = summary;
+            match self.compare_summary(peer, summary) {
+                Some(FollowUp::RequestHeads) => wanted_heads.push(*agency),
                 Some(FollowUp::Prefetch(prefetch)) => prefetches.push(prefetch),
                 None => {}
             }
@@ -370,23 +404,24 @@ impl<S: Store> Replica<S> {
 
         let Some(state) = self.peers.get_mut(&peer) else { return };
         // Two summaries for one agency indicate a fork, and a page would not include its proof.
-        let has_fork = !theirs.is_sorted_by(|Summary(agency, ..), Summary(next, ..)| agency < next);
+        let has_fork =
+            !summaries.is_sorted_by(|Summary(agency, ..), Summary(next, ..)| agency < next);
         let skips_prefetches = core::mem::take(&mut state.requests_heads_next);
         if skips_prefetches || has_fork || prefetches.len() > PROMISES_PER_ROUND_MAX {
-            wanted.extend(prefetches.drain(..).map(|prefetch| prefetch.agency));
+            wanted_heads.extend(prefetches.drain(..).map(|prefetch| prefetch.agency));
         }
 
-        state.wanted = wanted;
+        state.wanted = wanted_heads;
         state.prefetches = prefetches;
         self.request_heads(peer);
         self.send_prefetches(peer);
     }
 
     /// Processes one of a peer's summaries, and returns the request that it calls for, if any.
-    fn compare_summary(&mut self, peer: NodeId, shown: &Summary) -> Option<FollowUp> {
-        let Summary(agency, key_index, epoch, seq, id) = shown;
+    fn compare_summary(&mut self, peer: NodeId, summary: &Summary) -> Option<FollowUp> {
+        let Summary(agency, key_index, epoch, seq, _) = summary;
         let position = Position { epoch: *epoch, seq: *seq };
-        self.rescue(peer, shown);
+        self.rescue_if_own(peer, summary);
         self.await_if_newer_own(peer, agency, position);
 
         let is_admitted =
@@ -394,7 +429,7 @@ impl<S: Store> Replica<S> {
         if !is_admitted && !self.has(Sabotage::AdmitByRound) {
             return None;
         }
-        let Some(known) = self.catalogues.get(agency) else {
+        let Some(catalogue) = self.catalogues.get(agency) else {
             if self.may_introduce_agency(&peer) {
                 return Some(FollowUp::RequestHeads);
             }
@@ -402,8 +437,7 @@ impl<S: Store> Replica<S> {
             return None;
         };
 
-        let is_shown = |head: &Head| first_eight(head.id().as_bytes()) == **id;
-        if known.claimed.as_ref().is_some_and(is_shown) {
+        if catalogue.claimed.as_ref().is_some_and(|claimed| summarises(summary, claimed)) {
             self.add_source(*agency, peer);
             return None;
         }
@@ -412,26 +446,31 @@ impl<S: Store> Replica<S> {
             && !self.has(Sabotage::IgnorePin)
         {
             // Only the pinned head is wanted, however the heads rank.
-            let has_pin = known.head.iter().chain(&known.claimed).any(|head| head == pin);
-            return (is_shown(pin) && !has_pin).then_some(FollowUp::RequestHeads);
+            let has_pin = catalogue.known_heads().any(|head| head == pin);
+            return (summarises(summary, pin) && !has_pin).then_some(FollowUp::RequestHeads);
         }
 
-        let newest = known.head.iter().chain(&known.claimed).map(Head::rank).max();
-        // A head with a lower key index may belong to a chain that overrules ours.
-        let is_in_later_epoch =
-            |newest: Rank| newest.key_index == *key_index && newest.position.epoch > position.epoch;
-        if newest.is_some_and(is_in_later_epoch) {
+        if self.is_outdated_or_seen(catalogue, summary) {
             return None;
         }
-
-        let former = self.former.get(agency).into_iter().flatten();
-        let forked = known.open_fork().into_iter().flat_map(Fork::heads);
-        if former.chain(&known.head).chain(forked).any(is_shown) {
-            return None;
-        }
-
-        let prefetch = self.plan_prefetch(known, *key_index, position);
+        let prefetch = self.plan_prefetch(catalogue, *key_index, position);
         Some(prefetch.map_or(FollowUp::RequestHeads, FollowUp::Prefetch))
+    }
+
+    /// Returns whether a summary is of a head from an earlier epoch, or of one that we have seen.
+    fn is_outdated_or_seen(&self, catalogue: &Catalogue, summary: &Summary) -> bool {
+        let Summary(agency, key_index, epoch, ..) = summary;
+        // A head with a lower key index may belong to a chain that overrules ours.
+        if let Some(newest) = catalogue.newest_rank()
+            && newest.key_index == *key_index
+            && newest.position.epoch > *epoch
+        {
+            return true;
+        }
+
+        let fork_heads = catalogue.open_fork().into_iter().flat_map(Fork::heads);
+        let mut seen_heads = self.former_heads_of(agency).chain(&catalogue.head).chain(fork_heads);
+        seen_heads.any(|head| summarises(summary, head))
     }
 
     pub(super) fn request_heads(&mut self, peer: NodeId) {
@@ -449,16 +488,11 @@ impl<S: Store> Replica<S> {
         peer: NodeId,
         heads: Vec<AgencyHead>,
     ) -> Option<BTreeSet<AgencyId>> {
-        let mut answered = BTreeSet::new();
-        let mut previous: Option<Head> = None;
+        let mut answered_agencies = BTreeSet::new();
+        let mut previous_head: Option<Head> = None;
         let mut has_missed_heartbeat = false;
-        for AgencyHead { statements, head } in heads {
-            let received = Head::decode(head).map_err(|error| error.to_string()).and_then(|head| {
-                let judgement =
-                    self.receive_head(peer, Channel::Answer, statements, head.clone())?;
-                Ok((head, judgement))
-            });
-            let (head, judgement) = match received {
+        for entry in heads {
+            let (head, judgement) = match self.receive_answered_head(peer, entry) {
                 Ok(received) => received,
                 Err(reason) => {
                     self.blame(peer, reason);
@@ -468,18 +502,19 @@ impl<S: Store> Replica<S> {
 
             // A peer's first head of an agency is the one whose records it holds.
             let agency = head.agency();
-            let is_first_head = answered.insert(agency);
+            let is_first_head = answered_agencies.insert(agency);
             if is_first_head {
                 self.note_offer(peer, &head);
             }
 
             if judgement != Judgement::Undecided {
                 // Neither head of a fork need be the newest.
-                if let Some(fork) = previous.as_ref().and_then(|other| Fork::between(other, &head))
+                if let Some(previous_head) = &previous_head
+                    && let Some(fork) = Fork::between(previous_head, &head)
                 {
                     self.record_fork(fork);
                 }
-                previous = Some(head);
+                previous_head = Some(head);
             }
             if judgement == Judgement::Newer {
                 has_missed_heartbeat |= self.is_complete(&agency);
@@ -491,7 +526,18 @@ impl<S: Store> Replica<S> {
         if has_missed_heartbeat {
             self.begin_rounds();
         }
-        Some(answered)
+        Some(answered_agencies)
+    }
+
+    /// Decodes and processes one head of a response, or returns the reason for a strike.
+    fn receive_answered_head(
+        &mut self,
+        peer: NodeId,
+        entry: AgencyHead,
+    ) -> Result<(Head, Judgement), String> {
+        let head = Head::decode(entry.head).map_err(|error| error.to_string())?;
+        let judgement = self.receive_head(peer, Channel::Answer, entry.statements, head.clone())?;
+        Ok((head, judgement))
     }
 
     fn is_complete(&self, agency: &AgencyId) -> bool {
@@ -501,11 +547,11 @@ impl<S: Store> Replica<S> {
     /// Requests the heads that did not fit in the response.
     fn request_remaining_heads(&mut self, peer: NodeId, answered: &BTreeSet<AgencyId>) {
         let Some(state) = self.peers.get_mut(&peer) else { return };
-        let before = state.wanted.len();
+        let wanted_before = state.wanted.len();
         state.wanted.retain(|agency| !answered.contains(agency));
-        if state.wanted.len() == before {
+        if state.wanted.len() == wanted_before {
             // The peer no longer has any of the requested heads.
-            state.wanted.drain(..before.min(AGENCIES_PER_MESSAGE_MAX));
+            state.wanted.drain(..wanted_before.min(AGENCIES_PER_MESSAGE_MAX));
         }
         self.request_heads(peer);
     }
@@ -518,7 +564,18 @@ pub(super) fn summary(agency: &AgencyId, head: &Head) -> Summary {
     Summary(*agency, head.key_index(), position.epoch, position.seq, id)
 }
 
+/// Returns whether a summary has the start of this head's id.
+fn summarises(Summary(.., id_prefix): &Summary, head: &Head) -> bool {
+    first_eight(head.id().as_bytes()) == **id_prefix
+}
+
+/// Returns an agency's bucket, which is the first byte of its id.
+pub(super) fn bucket_of(agency: &AgencyId) -> u8 {
+    let [first, ..] = *agency.as_bytes();
+    first
+}
+
 /// Returns the digest of a bucket, from the digest input of each agency in it.
-fn digest(heads: &[Vec<u8>]) -> [u8; 8] {
+fn bucket_digest(heads: &[Vec<u8>]) -> [u8; 8] {
     if heads.is_empty() { [0; 8] } else { first_eight(&hash("dela 2 bucket", &[&heads.concat()])) }
 }

@@ -23,19 +23,25 @@ pub(super) fn missing_records(catalogue: &Catalogue, head: &Head) -> Option<u64>
     if is_fetched { signed.live_count.checked_sub(catalogue.live_count) } else { None }
 }
 
+/// Returns whether a catalogue no longer matches its head, although no fetch is under way.
+fn lacks_dropped_records(catalogue: &Catalogue) -> bool {
+    let Some(head) = &catalogue.head else { return false };
+    catalogue.claimed.is_none() && !catalogue.fulfils(head)
+}
+
 impl<S: Store> Replica<S> {
     /// Signs our own agency's removals, unless this node's key has been replaced or signing is
     /// paused. A removal takes no position, so this does not wait for the gate.
     #[doc(hidden)]
-    pub fn sign_removals(&self, set: &mut RemovalSet) {
+    pub fn sign_removals(&self, removals: &mut RemovalSet) {
         if self.is_superseded() || self.is_paused() {
             return;
         }
         if let Some(own) = &self.own
-            && let Some(held) = self.catalogues.get(&own.signer.agency())
-            && held.id() == set.agency().id()
+            && let Some(catalogue) = self.catalogues.get(&own.signer.agency())
+            && catalogue.id() == removals.agency().id()
         {
-            set.sign(&held.agency, &own.signer);
+            removals.sign(&catalogue.agency, &own.signer);
         }
     }
 
@@ -48,9 +54,9 @@ impl<S: Store> Replica<S> {
         now: Timestamp,
     ) -> Result<Vec<Output>, S::Error> {
         self.now = now;
-        let Some(held) = self.catalogues.get(&agency) else { return Ok(Vec::new()) };
+        let Some(catalogue) = self.catalogues.get(&agency) else { return Ok(Vec::new()) };
 
-        let mut batch = Batch::of(held.clone(), now);
+        let mut batch = Batch::of(catalogue.clone(), now);
         for record in records {
             if self.store.record(&agency, record.position())?.as_ref() == Some(record) {
                 batch.catalogue.remove(record);
@@ -79,12 +85,12 @@ impl<S: Store> Replica<S> {
             && self.admittance(&agency) == Admittance::Full
             && !self.is_blocked(&agency);
         if is_followed
-            && let Some(held) = self.catalogues.get(&agency)
-            && held.claimed.is_none()
-            && held.head.as_ref().is_some_and(|head| !held.fulfils(head))
+            && let Some(catalogue) = self.catalogues.get(&agency)
+            && lacks_dropped_records(catalogue)
         {
-            let mut batch = Batch::of(held.clone(), now);
-            batch.catalogue.claimed.clone_from(&held.head);
+            // Claiming the held head again starts a fetch towards it.
+            let mut batch = Batch::of(catalogue.clone(), now);
+            batch.catalogue.claimed.clone_from(&catalogue.head);
             self.commit(batch, None)?;
             for peer in self.peer_ids() {
                 self.add_source(agency, peer);
@@ -110,13 +116,13 @@ impl<S: Store> Replica<S> {
     #[doc(hidden)]
     pub fn recover_without_dropped(&mut self, now: Timestamp) -> Result<Vec<Output>, S::Error> {
         self.now = now;
-        if let Some(own) = self.own_agency()
+        if let Some(own_agency) = self.own_agency()
             && self.unrecovered_records().is_some()
-            && let Some(catalogue) = self.catalogues.change(&own)
+            && let Some(catalogue) = self.catalogues.change(&own_agency)
         {
             // The next head follows this one, and keeps its floor.
             catalogue.head.clone_from(&catalogue.claimed);
-            self.finish_recovery(own)?;
+            self.finish_recovery(own_agency)?;
         }
         Ok(core::mem::take(&mut self.outputs))
     }

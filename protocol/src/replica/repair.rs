@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::Replica;
 use super::announce::read_record;
-use super::fetch::distinct;
+use super::fetch::check_distinct;
 use super::reconcile::Step;
 use crate::head::Head;
 use crate::id::{AgencyId, EntityId, NodeId};
@@ -31,7 +31,7 @@ pub(super) struct Repair {
     /// Positions that have yet to be fetched.
     wanted: BTreeSet<Position>,
     /// Received records that are not stored, each with the result of verifying it.
-    found: Vec<(Record, Standing)>,
+    fetched: Vec<(Record, Standing)>,
     /// Whether all records are being compared, because the positions matched but the digest did
     /// not.
     compares_all: bool,
@@ -40,7 +40,36 @@ pub(super) struct Repair {
 impl Repair {
     /// Returns the number of positions in the target set.
     pub(super) fn positions(&self) -> u64 {
-        positions_of(&self.head)
+        set_size(&self.head)
+    }
+
+    /// Returns whether these positions follow those received so far, within the set of `head`.
+    fn continues_map(&self, positions: &[Position], head: &Head) -> bool {
+        let is_in_order = positions.is_empty() || self.map.last() < positions.first();
+        let is_before_head = positions.last().is_none_or(|last| *last < head.position());
+        let total = u64::try_from(self.map.len() + positions.len()).unwrap_or(u64::MAX);
+        is_in_order && is_before_head && total <= set_size(head)
+    }
+
+    fn is_buffer_full(&self) -> bool {
+        let fetched_bytes: usize =
+            self.fetched.iter().map(|(record, _)| record.bytes().len()).sum();
+        fetched_bytes > REPAIR_BYTES_MAX
+    }
+
+    /// Takes the fetched records whose signatures are valid.
+    fn take_verified(&mut self) -> Vec<Record> {
+        let verified = self.fetched.extract_if(.., |(_, standing)| *standing == Standing::Verified);
+        verified.map(|(record, _)| record).collect()
+    }
+
+    /// Wants every record of the set that has not been fetched yet.
+    fn start_comparing_all(&mut self) {
+        self.compares_all = true;
+        self.wanted = self.map.clone();
+        for (record, _) in &self.fetched {
+            self.wanted.remove(&record.position());
+        }
     }
 
     pub(super) fn request(&self, agency: AgencyId) -> (Step, Request) {
@@ -54,7 +83,7 @@ impl Repair {
 }
 
 /// Returns the number of positions in a head's set, according to the head.
-pub(super) fn positions_of(head: &Head) -> u64 {
+pub(super) fn set_size(head: &Head) -> u64 {
     let commitment = head.commitment();
     commitment.live_count.saturating_add(commitment.withdrawal_count)
 }
@@ -73,7 +102,7 @@ impl<S: Store> Replica<S> {
                 map: BTreeSet::new(),
                 is_map_complete: false,
                 wanted: BTreeSet::new(),
-                found: Vec::new(),
+                fetched: Vec::new(),
                 compares_all: false,
             });
         }
@@ -85,10 +114,11 @@ impl<S: Store> Replica<S> {
         peer: NodeId,
         agency: AgencyId,
         head: Vec<u8>,
-        (positions, more): (Vec<Position>, bool),
+        positions: Vec<Position>,
+        more: bool,
     ) -> Result<(), S::Error> {
-        let read = self.read_head(peer, agency, head);
-        let Some(head) = self.usable_response(peer, agency, read)? else { return Ok(()) };
+        let decoded = self.read_head(peer, agency, head);
+        let Some(head) = self.accept_response(peer, agency, decoded)? else { return Ok(()) };
         let Some(repair) = self.repair(&agency) else { return Ok(()) };
 
         let is_first_page = repair.map.is_empty();
@@ -98,11 +128,8 @@ impl<S: Store> Replica<S> {
             return Ok(());
         }
 
-        let is_in_order = repair.map.last() < positions.first() || positions.is_empty();
         let makes_no_progress = more && positions.is_empty();
-        let is_beyond_head = positions.last().is_some_and(|last| *last >= head.position());
-        let count = u64::try_from(repair.map.len() + positions.len()).unwrap_or(u64::MAX);
-        if !is_in_order || makes_no_progress || is_beyond_head || count > positions_of(&head) {
+        if makes_no_progress || !repair.continues_map(&positions, &head) {
             self.blame(peer, "positions that are not those of the set its agency signed");
             return Ok(());
         }
@@ -114,9 +141,10 @@ impl<S: Store> Replica<S> {
         }
 
         repair.is_map_complete = true;
-        let held: BTreeSet<Position> = self.store.positions(&agency)?.into_iter().collect();
+        let stored_positions: BTreeSet<Position> =
+            self.store.positions(&agency)?.into_iter().collect();
         let Some(repair) = self.repair(&agency) else { return Ok(()) };
-        repair.wanted = repair.map.difference(&held).copied().collect();
+        repair.wanted = repair.map.difference(&stored_positions).copied().collect();
         self.advance_repair(agency)
     }
 
@@ -150,17 +178,17 @@ impl<S: Store> Replica<S> {
                 }
             };
 
-            let held = self.store.record(&agency, record.position())?;
+            let stored = self.store.record(&agency, record.position())?;
             let Some(repair) = self.repair(&agency) else { return Ok(()) };
             if !repair.wanted.remove(&record.position()) {
                 self.blame(peer, "a record nobody asked for");
                 return Ok(());
             }
-            if held.is_none_or(|held| held.id() != record.id()) {
+            if stored.is_none_or(|stored| stored.id() != record.id()) {
                 let is_valid = self.is_authentic(&record);
                 let standing = if is_valid { Standing::Verified } else { Standing::Quarantined };
                 if let Some(repair) = self.repair(&agency) {
-                    repair.found.push((record, standing));
+                    repair.fetched.push((record, standing));
                 }
             }
         }
@@ -175,19 +203,16 @@ impl<S: Store> Replica<S> {
     /// Checks the digest once all requested records have arrived.
     fn advance_repair(&mut self, agency: AgencyId) -> Result<(), S::Error> {
         let Some(repair) = self.repair(&agency) else { return Ok(()) };
-        let found_bytes: usize = repair.found.iter().map(|(record, _)| record.bytes().len()).sum();
-        if found_bytes > REPAIR_BYTES_MAX {
+        if repair.is_buffer_full() {
             // The difference is too large to buffer. Store the validly signed records now, and
             // compare the rest later.
-            let is_signed = |found: &mut (Record, Standing)| found.1 == Standing::Verified;
-            let records: Vec<Record> =
-                repair.found.extract_if(.., is_signed).map(|(record, _)| record).collect();
+            let records = repair.take_verified();
             let peer = repair.peer;
             if records.is_empty() {
                 self.blame(peer, "many records that their agency did not sign");
                 return Ok(());
             }
-            self.store_found(agency, records, peer)?;
+            self.store_fetched(agency, records, peer)?;
         }
 
         let Some(repair) = self.repair(&agency) else { return Ok(()) };
@@ -198,8 +223,8 @@ impl<S: Store> Replica<S> {
         let map = repair.map.clone();
         let peer = repair.peer;
         let head = repair.head.clone();
-        let found = repair.found.clone();
-        if self.apply_repair(peer, agency, &head, &map, found)? {
+        let fetched = repair.fetched.clone();
+        if self.apply_repair(peer, agency, &head, &map, fetched)? {
             self.on_complete(agency);
             return Ok(());
         }
@@ -211,32 +236,28 @@ impl<S: Store> Replica<S> {
         }
 
         // The positions match but the digest does not, so some record differs.
-        repair.compares_all = true;
-        repair.wanted = map;
-        for (record, _) in &repair.found {
-            repair.wanted.remove(&record.position());
-        }
+        repair.start_comparing_all();
         Ok(())
     }
 
-    /// Makes the set exactly `map`, provided that it then matches `head` and has one record for
+    /// Makes the set exactly `target_positions`, provided that it then matches `head` and has one record for
     /// each entity. Returns whether it did.
     fn apply_repair(
         &mut self,
         peer: NodeId,
         agency: AgencyId,
         head: &Head,
-        map: &BTreeSet<Position>,
-        found: Vec<(Record, Standing)>,
+        target_positions: &BTreeSet<Position>,
+        fetched: Vec<(Record, Standing)>,
     ) -> Result<bool, S::Error> {
-        let Some(held) = self.catalogues.get(&agency) else { return Ok(false) };
-        let mut catalogue = held.clone();
-        let records: Vec<Record> = found.iter().map(|(record, _)| record.clone()).collect();
-        let replaced: BTreeSet<Position> = records.iter().map(Record::position).collect();
+        let Some(mut catalogue) = self.catalogues.get(&agency).cloned() else { return Ok(false) };
+        let records: Vec<Record> = fetched.iter().map(|(record, _)| record.clone()).collect();
+        let fetched_positions: BTreeSet<Position> = records.iter().map(Record::position).collect();
 
         let mut remove = BTreeSet::new();
         for position in self.store.positions(&agency)? {
-            let is_obsolete = !map.contains(&position) || replaced.contains(&position);
+            let is_obsolete =
+                !target_positions.contains(&position) || fetched_positions.contains(&position);
             if is_obsolete && let Some(record) = self.store.record(&agency, position)? {
                 catalogue.remove(&record);
                 remove.insert(position);
@@ -251,42 +272,43 @@ impl<S: Store> Replica<S> {
             }
             catalogue.add(record);
         }
-        if !catalogue.fulfils(head) || distinct(&records).is_err() {
+        if !catalogue.fulfils(head) || check_distinct(&records).is_err() {
             return Ok(false);
         }
 
         let remove = remove.into_iter().collect();
         Self::adopt_head(&mut catalogue, head);
-        let batch = Batch { remove, put: found, ..Batch::of(catalogue, self.now) };
+        let batch = Batch { remove, put: fetched, ..Batch::of(catalogue, self.now) };
         self.commit(batch, Some(peer))?;
         Ok(true)
     }
 
     /// Stores the records that a repair has fetched, except where a newer one for the entity is
     /// known.
-    fn store_found(
+    fn store_fetched(
         &mut self,
         agency: AgencyId,
         records: Vec<Record>,
         peer: NodeId,
     ) -> Result<(), S::Error> {
-        let Some(held) = self.catalogues.get(&agency) else { return Ok(()) };
-        let mut catalogue = held.clone();
-        let mut put: BTreeMap<EntityId, Record> = BTreeMap::new();
+        let Some(mut catalogue) = self.catalogues.get(&agency).cloned() else { return Ok(()) };
+        let mut newest_by_entity: BTreeMap<EntityId, Record> = BTreeMap::new();
         for record in records {
             let stored_at = self.store.position(&agency, &record.entity())?;
-            let received_at = put.get(&record.entity()).map(Record::position);
-            if stored_at.max(received_at).is_none_or(|newest| newest <= record.position()) {
-                put.insert(record.entity(), record);
+            let received_at = newest_by_entity.get(&record.entity()).map(Record::position);
+            let is_newest =
+                stored_at.max(received_at).is_none_or(|known| known <= record.position());
+            if is_newest {
+                newest_by_entity.insert(record.entity(), record);
             }
         }
 
-        let put: Vec<Record> = put.into_values().collect();
-        let remove = self.remove_superseded(&mut catalogue, &put, None)?;
-        for record in &put {
+        let newest_records: Vec<Record> = newest_by_entity.into_values().collect();
+        let remove = self.remove_superseded(&mut catalogue, &newest_records, None)?;
+        for record in &newest_records {
             catalogue.add(record);
         }
-        let put = put.into_iter().map(|record| (record, Standing::Verified)).collect();
+        let put = newest_records.into_iter().map(|record| (record, Standing::Verified)).collect();
         let batch = Batch { remove, put, ..Batch::of(catalogue, self.now) };
         self.commit(batch, Some(peer))
     }

@@ -51,17 +51,21 @@ impl RecordOrder {
     /// floor whose entity is not in the set was therefore never withdrawn. Nor was one that was
     /// signed after the set's head.
     pub fn is_missing(self, record: &Record, held: Option<&Record>, head: Option<&Head>) -> bool {
-        let head = head.map(Head::commitment);
-        let is_after_head = head.is_some_and(|head| self.is_signed_after(record, head.issued_at));
+        let commitment = head.map(Head::commitment);
+        let is_signed_after_head =
+            commitment.is_some_and(|commitment| self.is_signed_after(record, commitment.issued_at));
 
         if let Some(held) = held {
             // A lower position must follow the whole set in time. It could otherwise be an
             // earlier version that was signed while the clock was ahead.
-            return self.is_later(record, held)
-                && (record.position() > held.position() || is_after_head);
+            let is_at_higher_position = record.position() > held.position();
+            return self.is_later(record, held) && (is_at_higher_position || is_signed_after_head);
         }
-        let floor = head.map_or(0, |head| head.floor);
-        record.kind() != RecordKind::Withdrawal && (record.position().seq > floor || is_after_head)
+
+        // Up to the floor, the set may lack the entity because its withdrawal has been pruned.
+        let floor = commitment.map_or(0, |commitment| commitment.floor);
+        let was_never_withdrawn = record.position().seq > floor || is_signed_after_head;
+        record.kind() != RecordKind::Withdrawal && was_never_withdrawn
     }
 
     fn is_signed_after(self, record: &Record, time: Timestamp) -> bool {
@@ -87,13 +91,10 @@ impl<S: Store> Replica<S> {
 
         let mut statements = Vec::new();
         for (entity, record) in records {
-            let held = match self.store.position(agency, &entity)? {
-                Some(position) => self.store.record(agency, position)?,
-                None => None,
-            };
+            let held = self.stored_record(agency, &entity)?;
             if let Ok(Some(iri)) = record.iri()
                 && order.is_missing(&record, held.as_ref(), catalogue.head.as_ref())
-                && !self.is_void(&record)
+                && !self.is_void_record(&record)
             {
                 let body = record.body().to_vec();
                 statements.push(Statement { iri, kind: record.kind(), body });

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 
 use super::reconcile::{Purpose, summary};
 use super::republish::RecordOrder;
-use super::{Event, Output, Replica};
+use super::{Event, Output, Own, Replica};
 use crate::catalogue::Catalogue;
 use crate::fork::Fork;
 use crate::head::Head;
@@ -59,15 +59,51 @@ impl Rescue {
 
     /// Keeps a record, unless a newer one about its entity is kept. Returns whether it did.
     fn keep(&mut self, record: Record, order: RecordOrder) -> bool {
-        let kept = self.found.get(&record.entity());
-        let bytes = self.found_bytes + record.bytes().len();
-        if kept.is_some_and(|kept| !order.is_later(&record, kept)) || bytes > SALVAGE_BYTES_MAX {
+        let earlier = self.found.get(&record.entity());
+        let total_bytes = self.found_bytes + record.bytes().len();
+        let is_superseded = earlier.is_some_and(|earlier| !order.is_later(&record, earlier));
+        if is_superseded || total_bytes > SALVAGE_BYTES_MAX {
             return false;
         }
-        self.found_bytes = bytes;
+        self.found_bytes = total_bytes;
         self.found.insert(record.entity(), record);
         true
     }
+}
+
+fn rescue_start_for_current_key(
+    own: &Own,
+    catalogue: &Catalogue,
+    (key_index, position): ShownHead,
+) -> Option<Position> {
+    let newest = catalogue.newest_rank()?;
+    // An ordinary fetch gets the records of a newer head.
+    if (key_index, position) > (newest.key_index, newest.position) {
+        return None;
+    }
+
+    let resumed_at = if own.gate.is_recovering() { newest.position } else { own.rescue.resumed };
+    let start =
+        own.rescue.forked_after.map_or(resumed_at, |forked_after| forked_after.min(resumed_at));
+    (start < position).then_some(start)
+}
+
+fn rescue_start_for_retired_key(
+    own: &Own,
+    catalogue: &Catalogue,
+    (_, position): ShownHead,
+    retired_at: Position,
+) -> Option<Position> {
+    // While the gate is closed, an ordinary fetch gets the heads from before the retirement.
+    if !own.gate.is_open() && position < retired_at {
+        return None;
+    }
+
+    let start =
+        if own.gate.is_recovering() { catalogue.held_position() } else { own.rescue.resumed };
+    // Whatever the key signed after its retirement is a thief's.
+    let end = position.min(retired_at);
+    (start < end).then_some(start)
 }
 
 impl<S: Store> Replica<S> {
@@ -88,15 +124,27 @@ impl<S: Store> Replica<S> {
         self.catalogues.get(&self.own_agency()?)
     }
 
+    /// Returns the held head of our own agency.
+    pub(super) fn own_head(&self) -> Option<&Head> {
+        self.own_catalogue()?.head.as_ref()
+    }
+
+    /// Returns the position of that head, or [`Position::START`] if there is none.
+    pub(super) fn own_position(&self) -> Position {
+        self.own_head().map_or(Position::START, Head::position)
+    }
+
     /// Requests a peer's records, if it shows a head of our own agency that ours does not continue.
-    pub(super) fn rescue(&mut self, peer: NodeId, theirs: &Summary) {
-        let Summary(agency, key_index, epoch, seq, id) = theirs;
-        if self.own_agency() != Some(*agency) || self.is_own_history(**id) {
+    pub(super) fn rescue_if_own(&mut self, peer: NodeId, summary: &Summary) {
+        let Summary(agency, key_index, epoch, seq, id_prefix) = summary;
+        if self.own_agency() != Some(*agency) || self.is_own_history(**id_prefix) {
             return;
         }
         // While the gate is closed, an ordinary fetch gets a retired key's last head.
-        let last = self.retirement(*key_index).map(|last| first_eight(last.head.as_bytes()));
-        if last == Some(**id) && self.own.as_ref().is_some_and(|own| !own.gate.is_open()) {
+        let is_last_of_retired_key = self
+            .retirement(*key_index)
+            .is_some_and(|retirement| first_eight(retirement.head.as_bytes()) == **id_prefix);
+        if is_last_of_retired_key && self.is_gate_closed() {
             return;
         }
 
@@ -114,20 +162,16 @@ impl<S: Store> Replica<S> {
     /// Requests the losing branch of our own agency's fork from the peers.
     pub(super) fn rescue_fork(&mut self, fork: &Fork) {
         let agency = fork.agency();
+        let branch_point = self.branch_point(fork);
         let Some(own) = self.own.as_mut() else { return };
-        let [one, other] = fork.heads();
+        let [first_head, _] = fork.heads();
         // A thief can fork a retired key's history anywhere.
-        if own.signer.agency() != agency || own.signer.key_index != one.key_index() {
+        if own.signer.agency() != agency || own.signer.key_index != first_head.key_index() {
             return;
         }
 
-        let is_parent = |head: &&Head| {
-            [one, other].iter().all(|child| child.commitment().previous == head.id())
-        };
-        let parent = self.former.get(&agency).into_iter().flatten().find(is_parent);
-        let epoch_start = Position { epoch: fork.position().epoch, seq: 0 };
-        let after = parent.map_or(epoch_start, Head::position);
-        let earliest = own.rescue.forked_after.map_or(after, |known| known.min(after));
+        let earliest =
+            own.rescue.forked_after.map_or(branch_point, |known| known.min(branch_point));
         own.rescue.forked_after = Some(earliest);
 
         for state in self.peers.values_mut() {
@@ -136,22 +180,31 @@ impl<S: Store> Replica<S> {
         // Our later heads may outrank both, so ours need not be the winner.
         for peer in self.peer_ids() {
             for head in fork.heads() {
-                self.rescue(peer, &summary(&agency, head));
+                self.rescue_if_own(peer, &summary(&agency, head));
             }
         }
     }
 
-    /// Returns whether the head whose id begins with `id` is the held one, or a remembered ancestor
-    /// of it.
-    fn is_own_history(&self, id: [u8; 8]) -> bool {
-        let Some(mut head) = self.own_catalogue().and_then(|own| own.head.as_ref()) else {
-            return false;
-        };
+    /// Returns the position of the common parent of a fork's heads, or the start of their epoch if
+    /// that parent is not remembered.
+    fn branch_point(&self, fork: &Fork) -> Position {
+        let is_parent =
+            |head: &Head| fork.heads().iter().all(|child| child.commitment().previous == head.id());
+        match self.former_heads_of(&fork.agency()).find(|head| is_parent(head)) {
+            Some(parent) => parent.position(),
+            None => Position { epoch: fork.position().epoch, seq: 0 },
+        }
+    }
 
-        let mut former = self.former.get(&head.agency()).into_iter().flatten().rev();
-        while first_eight(head.id().as_bytes()) != id {
-            let previous = head.commitment().previous;
-            let Some(parent) = former.find(|ancestor| ancestor.id() == previous) else {
+    /// Returns whether the head whose id begins with `id_prefix` is the held one, or a remembered
+    /// ancestor of it.
+    fn is_own_history(&self, id_prefix: [u8; 8]) -> bool {
+        let Some(mut head) = self.own_head() else { return false };
+
+        let mut older_heads = self.former_heads_of(&head.agency()).rev();
+        while first_eight(head.id().as_bytes()) != id_prefix {
+            let parent_id = head.commitment().previous;
+            let Some(parent) = older_heads.find(|older| older.id() == parent_id) else {
                 return false;
             };
             head = parent;
@@ -161,31 +214,24 @@ impl<S: Store> Replica<S> {
 
     /// Returns the position after which a head's records are wanted, or `None` if it can have none
     /// that we lack, or if an ordinary fetch gets them.
-    fn rescue_start(&self, (key_index, position): ShownHead) -> Option<Position> {
+    fn rescue_start(&self, shown: ShownHead) -> Option<Position> {
         let own = self.own.as_ref()?;
         let catalogue = self.own_catalogue()?;
-        let is_recovering = own.gate.is_recovering();
-
-        if key_index != own.signer.key_index {
+        let (key_index, _) = shown;
+        if key_index == own.signer.key_index {
+            rescue_start_for_current_key(own, catalogue, shown)
+        } else {
             let retired_at = self.retirement(key_index)?.position;
-            let held = catalogue.head.as_ref().map_or(Position::START, Head::position);
-            let after = if is_recovering { held } else { own.rescue.resumed };
-            let is_fetched = !own.gate.is_open() && position < retired_at;
-            return (!is_fetched && after < position.min(retired_at)).then_some(after);
+            rescue_start_for_retired_key(own, catalogue, shown, retired_at)
         }
-
-        let newest = catalogue.head.iter().chain(&catalogue.claimed).map(Head::rank).max()?;
-        let is_newer = (key_index, position) > (newest.key_index, newest.position);
-        let resumed = if is_recovering { newest.position } else { own.rescue.resumed };
-        let after = own.rescue.forked_after.map_or(resumed, |forked| forked.min(resumed));
-        (!is_newer && after < position).then_some(after)
     }
 
     /// Handles a page of our own records from a catalogue that we do not follow.
     pub(super) fn on_rescued_page(
         &mut self,
         peer: NodeId,
-        (after, shown): (Position, ShownHead),
+        after: Position,
+        shown: ShownHead,
         page: Page,
     ) {
         let Some(agency) = self.own_agency() else { return };
@@ -199,7 +245,11 @@ impl<S: Store> Replica<S> {
             Err(reason) => return self.blame(peer, reason),
         };
 
-        if let Some(last) = records.last().filter(|last| more && !self.is_void(last)) {
+        // Nothing is wanted from beyond the first record that a retired key signed too late.
+        if more
+            && let Some(last) = records.last()
+            && !self.is_void_record(last)
+        {
             let after = last.position();
             let request = Request::Since { agency, after };
             self.send_request(peer, Purpose::Rescue { after, shown }, request);
@@ -209,7 +259,7 @@ impl<S: Store> Replica<S> {
 
         let order = self.record_order();
         for record in records {
-            if !self.is_void(&record)
+            if !self.is_void_record(&record)
                 && let Some(own) = &mut self.own
                 && own.rescue.keep(record, order)
             {
@@ -232,14 +282,14 @@ impl<S: Store> Replica<S> {
         // An honest peer also serves the invalid records to which a thief's head commits.
         let is_by_current_key = head.key_index() == catalogue.agency.key_index();
 
-        let mut last = after;
+        let mut last_position = after;
         let mut records = Vec::new();
         for bytes in page.records {
             let record = Record::decode(bytes).map_err(|error| error.to_string())?;
-            if record.position() <= last {
+            if record.position() <= last_position {
                 return Err(NOT_OURS.to_owned());
             }
-            last = record.position();
+            last_position = record.position();
             if self.is_authentic(&record) {
                 records.push(record);
             } else if is_by_current_key {
@@ -252,17 +302,18 @@ impl<S: Store> Replica<S> {
     /// Takes the rescued records that may be republished.
     pub(super) fn take_rescued(&mut self) -> BTreeMap<EntityId, Record> {
         let Some(own) = self.own.as_mut() else { return BTreeMap::new() };
-        let mut found = core::mem::take(&mut own.rescue.found);
+        let mut rescued = core::mem::take(&mut own.rescue.found);
         own.rescue.found_bytes = 0;
 
         // Up to where we resumed, a retired key's record that we lack is a backdated one.
-        let is_current = |record: &Record| record.key_index() == own.signer.key_index;
-        let is_missed = |record: &Record| {
+        let is_by_current_key = |record: &Record| record.key_index() == own.signer.key_index;
+        let was_missed_before_retirement = |record: &Record| {
             record.position() > own.rescue.resumed && own.retired.contains_key(&record.key_index())
         };
-        found.retain(|_, record| is_current(record) || is_missed(record));
-        own.has_doubtful_records |= !found.values().all(is_current);
-        found
+        rescued
+            .retain(|_, record| is_by_current_key(record) || was_missed_before_retirement(record));
+        own.has_doubtful_records |= !rescued.values().all(is_by_current_key);
+        rescued
     }
 
     /// Republishes the rescued records that nothing supersedes, if the gate is open.
@@ -271,8 +322,8 @@ impl<S: Store> Replica<S> {
         let Some(peer) = own.rescue.source.take() else { return Ok(()) };
         let agency = own.signer.agency();
 
-        let found = self.take_rescued();
-        let statements = self.statements_to_republish(&agency, found)?;
+        let rescued = self.take_rescued();
+        let statements = self.statements_to_republish(&agency, rescued)?;
         let records = if statements.is_empty() { 0 } else { self.republish(statements)? };
         if records > 0 {
             self.outputs.push(Output::Event(Event::Rescued { peer, records }));

@@ -66,7 +66,7 @@ impl<S: Store> Replica<S> {
     }
 
     /// Returns whether a record of our own agency was signed after its key was retired.
-    pub(super) fn is_void(&self, record: &Record) -> bool {
+    pub(super) fn is_void_record(&self, record: &Record) -> bool {
         self.retirement(record.key_index()).is_some_and(|last| record.position() >= last.position)
     }
 
@@ -78,16 +78,19 @@ impl<S: Store> Replica<S> {
 
     /// Returns the position of the last retirement, if our catalogue is from before it.
     pub(super) fn missed_retirement(&self) -> Option<Position> {
-        let (key_index, Retirement { position, .. }) =
-            self.own.as_ref()?.retired.last_key_value()?;
-        let head = self.own_catalogue()?.head.as_ref();
-        let held = head.map_or((0, Position::START), |head| (head.key_index(), head.position()));
-        (*position > Position::START && held < (*key_index, *position)).then_some(*position)
+        let (retired_key_index, retirement) = self.own.as_ref()?.retired.last_key_value()?;
+        let catalogue = self.own_catalogue()?;
+        let held_key_index = catalogue.head.as_ref().map_or(0, Head::key_index);
+
+        let had_published = retirement.position > Position::START;
+        let is_behind =
+            (held_key_index, catalogue.held_position()) < (*retired_key_index, retirement.position);
+        (had_published && is_behind).then_some(retirement.position)
     }
 
     /// Returns whether a thief could have signed a head of our own agency, because its key is
     /// retired and it is not known to be that key's last.
-    pub(super) fn is_doubtful(&self, head: &Head) -> bool {
+    pub(super) fn may_be_forged_head(&self, head: &Head) -> bool {
         let key_index = head.key_index();
         let is_retired = self.own.as_ref().is_some_and(|own| key_index < own.signer.key_index);
         is_retired && self.retirement(key_index).is_none_or(|last| last.head != head.id())

@@ -46,84 +46,95 @@ pub(super) struct PendingChecks {
 #[derive(Debug)]
 pub(super) struct SiftedRecords {
     /// Records that are valid or not yet verified.
-    pub(super) good: Vec<(Record, Standing)>,
+    pub(super) acceptable: Vec<(Record, Standing)>,
     /// Records with an invalid signature.
-    pub(super) bad: Vec<Record>,
+    pub(super) invalid: Vec<Record>,
 }
 
 impl<S: Store> Replica<S> {
     /// Hands unverified records to the driver, in order and in one batch at a time for each agency.
     pub(super) fn schedule_verification(&mut self) -> Result<(), S::Error> {
-        while self.checking.len() < CHECKS_MAX {
-            let is_in_progress =
-                |agency: &AgencyId| self.checking.values().any(|job| job.agency == *agency);
-            let Some(agency) = self.to_check.iter().find(|agency| !is_in_progress(agency)).copied()
-            else {
-                return Ok(());
-            };
+        while self.pending_checks.len() < CHECKS_MAX
+            && let Some(agency) = self.next_agency_to_verify()
+        {
             let Some(catalogue) = self.catalogues.get(&agency) else {
-                self.to_check.remove(&agency);
+                self.unverified_agencies.remove(&agency);
                 continue;
             };
 
             let records = self.store.unverified_after(&agency, catalogue.checked, CHECKS_BYTES)?;
             if records.is_empty() {
-                // Readers see only the store, so the end of verification must be saved.
-                if !catalogue.is_checked()
-                    && let Some(catalogue) = self.catalogues.change(&agency)
-                {
-                    catalogue.checked = catalogue.cursor;
-                }
-                self.to_check.remove(&agency);
-                continue;
+                self.finish_verification(agency);
+            } else {
+                let signer = Arc::new(catalogue.agency.clone());
+                self.request_verification(&signer, records);
             }
-
-            let signed_by = Arc::new(catalogue.agency.clone());
-            let check = |record: &Record| Check {
-                record: record.clone(),
-                agency: Arc::clone(&signed_by),
-                federation: self.federation,
-            };
-            let checks = records.iter().map(check).collect();
-
-            self.next_request += 1;
-            let id = self.next_request;
-            self.checking.insert(id, PendingChecks { agency, records });
-            self.outputs.push(Output::Verify { id, checks });
         }
         Ok(())
+    }
+
+    /// Returns an agency that has unverified records, and no batch in progress.
+    fn next_agency_to_verify(&self) -> Option<AgencyId> {
+        let is_in_progress =
+            |agency: &AgencyId| self.pending_checks.values().any(|batch| batch.agency == *agency);
+        self.unverified_agencies.iter().find(|agency| !is_in_progress(agency)).copied()
+    }
+
+    fn finish_verification(&mut self, agency: AgencyId) {
+        // Readers see only the store, so the end of verification must be saved.
+        let is_unrecorded =
+            self.catalogues.get(&agency).is_some_and(|catalogue| !catalogue.is_checked());
+        if is_unrecorded && let Some(catalogue) = self.catalogues.change(&agency) {
+            catalogue.checked = catalogue.cursor;
+        }
+        self.unverified_agencies.remove(&agency);
+    }
+
+    fn request_verification(&mut self, signer: &Arc<Agency>, records: Vec<Record>) {
+        let check_for = |record: &Record| Check {
+            record: record.clone(),
+            agency: Arc::clone(signer),
+            federation: self.federation,
+        };
+        let checks = records.iter().map(check_for).collect();
+
+        self.next_request += 1;
+        let id = self.next_request;
+        self.pending_checks.insert(id, PendingChecks { agency: signer.id(), records });
+        self.outputs.push(Output::Verify { id, checks });
     }
 
     /// Abandons the verification of an agency's records, because the results would no longer apply
     /// to the stored ones. Records that are still unverified are handed out again.
     pub(super) fn cancel_verification(&mut self, agency: AgencyId) {
-        self.checking.retain(|_, job| job.agency != agency);
+        self.pending_checks.retain(|_, job| job.agency != agency);
     }
 
     /// Applies the results of a batch of signature checks.
-    pub(super) fn on_verified(&mut self, id: u64, holds: &[bool]) -> Result<(), S::Error> {
-        let Some(PendingChecks { agency, records }) = self.checking.remove(&id) else {
+    pub(super) fn on_verified(&mut self, id: u64, results: &[bool]) -> Result<(), S::Error> {
+        let Some(PendingChecks { agency, records }) = self.pending_checks.remove(&id) else {
             return Ok(());
         };
-        let Some(held) = self.catalogues.get(&agency) else { return Ok(()) };
-        if holds.len() != records.len() {
+        let Some(catalogue) = self.catalogues.get(&agency) else { return Ok(()) };
+        if results.len() != records.len() {
             return Ok(()); // The agency is still queued, so the batch is retried.
         }
 
-        let mut catalogue = held.clone();
         let is_complete = catalogue.head.as_ref().is_some_and(|head| catalogue.fulfils(head));
         let mut batch = Batch::of(catalogue.clone(), self.now);
+        let mut valid = 0;
         let mut refused = 0;
 
-        for (record, holds) in records.into_iter().zip(holds) {
-            catalogue.checked = catalogue.checked.max(record.position());
-            if *holds {
+        for (record, is_valid) in records.into_iter().zip(results) {
+            batch.catalogue.checked = batch.catalogue.checked.max(record.position());
+            if *is_valid {
+                valid += 1;
                 batch.judged.push((record, Standing::Verified));
                 continue;
             }
 
-            let held = self.store.record(&agency, record.position())?;
-            if held.is_none_or(|held| held != record) {
+            let stored = self.store.record(&agency, record.position())?;
+            if stored.as_ref() != Some(&record) {
                 continue; // Superseded meanwhile.
             }
             refused += 1;
@@ -131,16 +142,13 @@ impl<S: Store> Replica<S> {
             if is_complete {
                 batch.judged.push((record, Standing::Quarantined));
             } else {
-                catalogue.remove(&record);
+                batch.catalogue.remove(&record);
                 batch.remove.push(record.position());
             }
         }
 
-        let quarantined = if is_complete { refused } else { 0 };
-        let records = batch.judged.len().saturating_sub(quarantined);
-        batch.catalogue = catalogue;
         self.commit(batch, None)?;
-        self.outputs.push(Output::Event(Event::Verified { agency, records, refused }));
+        self.outputs.push(Output::Event(Event::Verified { agency, records: valid, refused }));
         Ok(())
     }
 
@@ -155,7 +163,7 @@ impl<S: Store> Replica<S> {
     ///
     /// All records of a short page are verified immediately. So is a record that supersedes a
     /// visible one, so that a forgery cannot hide a genuine record.
-    pub(super) fn sift(
+    pub(super) fn sift_records(
         &self,
         catalogue: &Catalogue,
         records: Vec<Record>,
@@ -163,17 +171,19 @@ impl<S: Store> Replica<S> {
         let agency = catalogue.id();
         let is_short = records.len() <= CHECKED_AT_ONCE_MAX;
 
-        let mut good = Vec::with_capacity(records.len());
-        let mut bad = Vec::new();
+        let mut acceptable = Vec::with_capacity(records.len());
+        let mut invalid = Vec::new();
         for record in records {
-            if !is_short && self.store.position(&agency, &record.entity())?.is_none() {
-                good.push((record, Standing::Unverified));
+            // A record that replaces a stored one is verified now, so that a forgery cannot hide it.
+            let may_defer = !is_short && self.store.position(&agency, &record.entity())?.is_none();
+            if may_defer {
+                acceptable.push((record, Standing::Unverified));
             } else if self.is_authentic(&record) {
-                good.push((record, Standing::Verified));
+                acceptable.push((record, Standing::Verified));
             } else {
-                bad.push(record);
+                invalid.push(record);
             }
         }
-        Ok(SiftedRecords { good, bad })
+        Ok(SiftedRecords { acceptable, invalid })
     }
 }

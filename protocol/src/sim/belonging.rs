@@ -25,44 +25,43 @@ impl Simulation {
         self.nodes.get(index)?.replica()
     }
 
-    fn intruded(&self, what: &str) -> Run {
-        Err(self.broken(Violation::Intruded, what))
+    fn intrusion(&self, what: &str) -> Run {
+        Err(self.failure(Violation::Intruded, what))
     }
 
     /// Checks that a node stores only the data of an agency that the council's acts permit, as far
     /// as the node has received them.
     pub(super) fn check_holding(&self, index: usize, agency: &AgencyId) -> Run {
         let Some(replica) = self.honest_replica(index) else { return Ok(()) };
-        let Some(held) = replica.catalogues().find(|catalogue| catalogue.id() == *agency) else {
+        let Some(catalogue) = replica.catalogue(agency) else {
             return Ok(());
         };
 
-        if let Some(head) = self.outdated(held) {
+        if let Some(head) = self.claimed_head_by_stolen_key(catalogue) {
             let what = format!("{index} takes {:?} of {agency} by an old key", head.position());
-            return self.intruded(&what);
+            return self.intrusion(&what);
         }
         if replica.own_agency() == Some(*agency) {
             return Ok(());
         }
 
-        let heads = || held.head.iter().chain(&held.claimed);
-        let is_sound = match replica.federation().admittance(agency) {
+        let is_permitted = match replica.federation().admittance(agency) {
             Admittance::Full | Admittance::Frozen => true,
-            Admittance::Hidden => heads().next().is_none(),
-            Admittance::None => heads().next().is_none() && held.bytes == 0,
-            Admittance::Pinned(_) if replica.retains(held) => held.claimed.is_none(),
+            Admittance::Hidden => !catalogue.has_known_head(),
+            Admittance::None => !catalogue.has_known_head() && catalogue.bytes == 0,
+            Admittance::Pinned(_) if replica.retains(catalogue) => catalogue.claimed.is_none(),
             Admittance::Pinned(pin) => {
                 let positions = replica.store().positions(agency).unwrap_or_default();
-                heads().all(|head| head.rank() <= pin.rank())
+                catalogue.known_heads().all(|head| head.rank() <= pin.rank())
                     && positions.iter().all(|position| *position < pin.position())
             }
         };
 
-        if is_sound {
+        if is_permitted {
             return Ok(());
         }
         let admittance = replica.federation().admittance(agency);
-        self.intruded(&format!("{index} holds of {agency} what it must not: {admittance:?}"))
+        self.intrusion(&format!("{index} holds of {agency} what it must not: {admittance:?}"))
     }
 
     /// Checks the data of every agency that a node knows, as [`Self::check_holding`] does.
@@ -73,7 +72,7 @@ impl Simulation {
 
     /// Returns a thief's claimed head that the node keeps even though it knows that the key was
     /// replaced.
-    fn outdated<'a>(&self, held: &'a Catalogue) -> Option<&'a Head> {
+    fn claimed_head_by_stolen_key<'a>(&self, held: &'a Catalogue) -> Option<&'a Head> {
         let key_index = held.agency.key_index();
         let heads = held.claimed.iter().filter(|head| head.key_index() < key_index);
         heads.into_iter().find(|head| self.is_stolen(head))
@@ -109,14 +108,14 @@ impl Simulation {
     ) -> Run {
         let requester = self.nodes.get(to).map(|node| node.agency.id());
         if !replica.federation().may_read(requester.as_ref()) {
-            return self.intruded(&format!("{from} tells {to}, which may not read"));
+            return self.intrusion(&format!("{from} tells {to}, which may not read"));
         }
         let may_disclose = |agency: &AgencyId| {
             let admittance = replica.federation().admittance(agency);
             matches!(admittance, Admittance::Full | Admittance::Pinned(_))
         };
         match agencies.find(|agency| !may_disclose(agency)) {
-            Some(agency) => self.intruded(&format!("{from} tells {to} of {agency}")),
+            Some(agency) => self.intrusion(&format!("{from} tells {to} of {agency}")),
             None => Ok(()),
         }
     }
@@ -126,19 +125,17 @@ impl Simulation {
         if let Admittance::Pinned(pin) = replica.federation().admittance(&agency)
             && head.rank() > pin.rank()
         {
-            return self.intruded(&format!("{index} tells more of {agency} than is kept"));
+            return self.intrusion(&format!("{index} tells more of {agency} than is kept"));
         }
 
-        let held = replica.catalogues().find(|catalogue| catalogue.id() == agency);
-        let key_index = held.map_or(0, |held| held.agency.key_index());
+        let Some(catalogue) = replica.catalogue(&agency) else { return Ok(()) };
+        let is_by_old_key = head.key_index() < catalogue.agency.key_index();
         // A head accepted before the new key was known is served until the new key signs one. So is
         // a fork proof for the old key.
-        let mut excused = held
-            .into_iter()
-            .flat_map(|held| held.head.iter().chain(held.fork.iter().flat_map(Fork::heads)));
-        let is_excused = excused.any(|excused| excused == head);
-        if head.key_index() < key_index && !is_excused && self.is_stolen(head) {
-            return self.intruded(&format!("{index} tells what a thief signed for {agency}"));
+        let fork_heads = catalogue.fork.iter().flat_map(Fork::heads);
+        let is_excused = catalogue.head.iter().chain(fork_heads).any(|excused| excused == head);
+        if is_by_old_key && !is_excused && self.is_stolen(head) {
+            return self.intrusion(&format!("{index} tells what a thief signed for {agency}"));
         }
         Ok(())
     }
@@ -157,14 +154,14 @@ impl Simulation {
             let agency = head.agency();
             let admittance = replica.federation().admittance(&agency);
             if admittance != Admittance::Full && replica.own_agency() != Some(agency) {
-                return self.intruded(&format!("{index} passes on {agency}: {admittance:?}"));
+                return self.intrusion(&format!("{index} passes on {agency}: {admittance:?}"));
             }
 
             let author = self.nodes.iter().find(|node| node.agency.id() == agency);
             let is_signed =
                 author.is_some_and(|node| head.verify(&node.agency, &self.federation).is_ok());
             if !is_signed {
-                return self.intruded(&format!("{index} passes on what {agency} did not sign"));
+                return self.intrusion(&format!("{index} passes on what {agency} did not sign"));
             }
             self.check_head(replica, index, &head)?;
         }
@@ -193,8 +190,7 @@ impl Simulation {
         agency: &AgencyId,
         fate: Fate,
     ) -> Run {
-        let held = replica.catalogues().find(|catalogue| catalogue.id() == *agency);
-        let has_head = held.is_some_and(|held| held.head.is_some() || held.claimed.is_some());
+        let has_head = replica.catalogue(agency).is_some_and(Catalogue::has_known_head);
         let records = records_of(replica.store(), agency);
 
         let is_sound = match fate {
@@ -210,7 +206,7 @@ impl Simulation {
         if is_sound {
             return Ok(());
         }
-        self.intruded(&format!(
+        self.intrusion(&format!(
             "{index} ends with {} records of {agency}, with a head: {has_head}, though it is a \
              {fate:?}",
             records.len()
@@ -221,12 +217,12 @@ impl Simulation {
     fn check_theft(&self, index: usize, replica: &Replica<Disk>, agency: &AgencyId) -> Run {
         let theft = self.charter.as_ref().and_then(|charter| charter.theft.as_ref());
         let Some(theft) = theft.filter(|theft| theft.agency == *agency) else { return Ok(()) };
-        let held = replica.catalogues().find(|catalogue| catalogue.id() == *agency);
-        let mut heads = held.into_iter().flat_map(|held| held.head.iter().chain(&held.claimed));
-        let has_head = heads.any(|head| theft.heads.contains(&head.id()));
+        let mut heads = replica.catalogue(agency).into_iter().flat_map(Catalogue::known_heads);
+        let has_stolen_head = heads.any(|head| theft.heads.contains(&head.id()));
         let records = records_of(replica.store(), agency);
-        if has_head || records.iter().any(|record| theft.records.contains(&record.id())) {
-            return self.intruded(&format!("{index} ends with what a thief signed for {agency}"));
+        let has_stolen_record = records.iter().any(|record| theft.records.contains(&record.id()));
+        if has_stolen_head || has_stolen_record {
+            return self.intrusion(&format!("{index} ends with what a thief signed for {agency}"));
         }
         Ok(())
     }
@@ -252,9 +248,9 @@ impl Simulation {
             };
             for (agency, fate) in &fates {
                 let admittance = replica.federation().admittance(agency);
-                if !fate.is(&admittance) {
-                    let of = self.nodes.iter().position(|node| node.agency.id() == *agency);
-                    lines.push(format!("at {index} the agency of {of:?} is no {fate:?}"));
+                if !fate.agrees_with(&admittance) {
+                    let author = self.nodes.iter().position(|node| node.agency.id() == *agency);
+                    lines.push(format!("at {index} the agency of {author:?} is no {fate:?}"));
                 }
             }
         }
@@ -270,11 +266,12 @@ impl Simulation {
     /// their catalogues may go backwards. Nor can it correct their nodes any more.
     pub(super) fn forget_ended(&mut self, index: usize) {
         let Some(replica) = self.honest_replica(index) else { return };
-        let restricted = replica
-            .catalogues()
-            .filter(|held| replica.federation().admittance(&held.id()) != Admittance::Full);
-        let ended: Vec<(AgencyId, CatalogueHistory)> =
-            restricted.map(|held| (held.id(), CatalogueHistory::at(held.head.as_ref()))).collect();
+        let restricted = replica.catalogues().filter(|catalogue| {
+            replica.federation().admittance(&catalogue.id()) != Admittance::Full
+        });
+        let ended: Vec<(AgencyId, CatalogueHistory)> = restricted
+            .map(|catalogue| (catalogue.id(), CatalogueHistory::at(catalogue.head.as_ref())))
+            .collect();
 
         self.register.has_changed = true;
         for author in &mut self.nodes {

@@ -6,9 +6,11 @@
 //! nodes ignore membership: they accept, serve and forward data that is not admitted, was purged,
 //! or comes after a pinned head.
 
+use core::ops::Range;
 use core::time::Duration;
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::disk::Disk;
 use super::liar::below;
 use super::node::{Node, State};
 use super::tally::Turn;
@@ -98,14 +100,14 @@ pub(super) enum Fate {
 
 impl Fate {
     /// Returns whether a node's tally agrees with this.
-    pub(super) fn is(self, counted: &Admittance<'_>) -> bool {
+    pub(super) fn agrees_with(self, admittance: &Admittance<'_>) -> bool {
         match self {
-            Self::Member => *counted == Admittance::Full,
-            Self::Suspended => *counted == Admittance::Frozen,
-            Self::Revoked(Disposition::Keep) => matches!(counted, Admittance::Pinned(_)),
-            Self::Revoked(Disposition::Hide) => *counted == Admittance::Hidden,
+            Self::Member => *admittance == Admittance::Full,
+            Self::Suspended => *admittance == Admittance::Frozen,
+            Self::Revoked(Disposition::Keep) => matches!(admittance, Admittance::Pinned(_)),
+            Self::Revoked(Disposition::Hide) => *admittance == Admittance::Hidden,
             Self::Stranger | Self::Resigned | Self::Revoked(Disposition::Purge) => {
-                *counted == Admittance::None
+                *admittance == Admittance::None
             }
         }
     }
@@ -128,6 +130,33 @@ fn seat_key(seed: u64, index: usize) -> SecretKey {
     SecretKey::from_bytes(&hash("simulated seat", &[&seed.to_be_bytes(), &index]))
 }
 
+fn sign_rotation(node: &Node, key: &SecretKey, next_key: &SecretKey, now: Timestamp) -> Vec<u8> {
+    let keys = Keys {
+        key: key.public(),
+        next_key_commitment: next_key.public().commitment(),
+        recovery_threshold: 0,
+        recovery_keys: Vec::new(),
+        issued_at: now,
+    };
+    node.agency.sign_rotation(&keys, &node.signer.key, key)
+}
+
+/// Gives a node its rotated agency and new key, and returns the theft of the old key.
+fn switch_key(node: &mut Node, rotated: Agency, key: SecretKey) -> Theft {
+    let statements = [node.agency.statements().to_vec(), rotated.statements().to_vec()];
+    let new_signer = Signer::new(&rotated, key).expect("the key of the statement");
+    let signer = core::mem::replace(&mut node.signer, new_signer);
+    node.agency = rotated;
+    node.is_key_stolen = true;
+    Theft {
+        agency: node.agency.id(),
+        signer,
+        statements,
+        heads: BTreeSet::new(),
+        records: BTreeSet::new(),
+    }
+}
+
 /// Signs a node's card with its first key, even if that has been rotated since.
 fn card(seed: u64, index: usize, node: &Node, federation: FederationId, now: Timestamp) -> Card {
     let statement = CardStatement {
@@ -143,6 +172,30 @@ fn card(seed: u64, index: usize, node: &Node, federation: FederationId, now: Tim
     Card::sign(&agency, &node.first_key, statement).expect("a card with a name")
 }
 
+/// The parts of the chaos phase, in milliseconds from its start.
+struct Phases {
+    early: Range<u64>,
+    middle: Range<u64>,
+    late: Range<u64>,
+}
+
+/// The generation of an agency's first admission, and that of its readmission.
+const FIRST_GENERATION: u32 = 1;
+const SECOND_GENERATION: u32 = 2;
+
+/// The nodes whose seats move and second every motion.
+const MOVER: usize = 0;
+const SECONDER: usize = 1;
+
+/// The result of submitting an act to a node.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum Submission {
+    /// The act was new, or the node failed while storing it.
+    Done,
+    /// The node is down, lacks the act's subject, or already has the act.
+    NotTaken,
+}
+
 impl Simulation {
     /// Prepares a run in a federation with a charter.
     ///
@@ -151,14 +204,14 @@ impl Simulation {
     pub fn chartered(seed: u64, faults: super::Faults) -> Self {
         let mut simulation = Self::new(seed, faults);
         simulation.faults.healing *= 2;
-        simulation.found();
+        simulation.found_federation();
         simulation.plan_council();
         simulation
     }
 
     /// Founds the federation with two thirds of the honest agencies, and picks the founder that
     /// will rotate its key.
-    fn found(&mut self) {
+    fn found_federation(&mut self) {
         let founders = (self.honest * 2 / 3).max(2).min(self.honest);
         let seed = self.seed;
         let now = self.now;
@@ -212,19 +265,19 @@ impl Simulation {
     fn plan_council(&mut self) {
         let chaos = millis(self.faults.chaos);
         let Some(founders) = self.charter.as_ref().map(|charter| charter.founders) else { return };
-        let mut steps = Vec::new();
-        let mut plan = |simulation: &mut Self, node, change, generation, (from, to): (u64, u64)| {
-            let at = from + simulation.below(to - from);
-            let number = steps.len();
-            simulation.schedule(Duration::from_millis(at), Happening::Move { number });
-            steps.push(Step { node, change, generation, motion: None, is_carried: false });
-        };
+        let phases =
+            Phases { early: 0..chaos / 3, middle: chaos / 3..chaos / 2, late: chaos / 2..chaos };
 
-        let early = (0, chaos / 3);
-        let middle = (chaos / 3, chaos / 2);
-        let late = (chaos / 2, chaos);
+        self.plan_honest_memberships(founders, &phases);
+        self.plan_dishonest_memberships(&phases);
+
+        let rotate_at = chaos / 4 + self.below(chaos / 2);
+        self.schedule_in_millis(rotate_at, Happening::Rotate);
+    }
+
+    fn plan_honest_memberships(&mut self, founders: usize, phases: &Phases) {
         for node in founders..self.honest {
-            plan(self, node, Change::Admit, 1, early);
+            self.plan_step(node, Change::Admit, FIRST_GENERATION, &phases.early);
         }
 
         // One honest agency is suspended or revoked for a while.
@@ -235,27 +288,32 @@ impl Simulation {
             _ => Change::Revoke(Disposition::Purge),
         };
         if founders < self.honest {
-            plan(self, self.honest - 1, ending, 1, middle);
-            plan(self, self.honest - 1, Change::Admit, 2, late);
+            let expelled = self.honest - 1;
+            self.plan_step(expelled, ending, FIRST_GENERATION, &phases.middle);
+            self.plan_step(expelled, Change::Admit, SECOND_GENERATION, &phases.late);
         }
-
         // Another resigns, and applies again.
         if founders + 1 < self.honest {
-            plan(self, founders, Change::Resign, 1, middle);
-            plan(self, founders, Change::Admit, 2, late);
+            let resigning = founders;
+            self.plan_step(resigning, Change::Resign, FIRST_GENERATION, &phases.middle);
+            self.plan_step(resigning, Change::Admit, SECOND_GENERATION, &phases.late);
         }
+    }
 
+    fn plan_dishonest_memberships(&mut self, phases: &Phases) {
         let mut fate = self.below(6);
-        let mut agencies = BTreeSet::new();
+        let mut planned_agencies = BTreeSet::new();
         for node in self.honest..self.nodes.len() {
+            // Twins share an agency, which has one fate.
             let agency = self.nodes.get(node).map(|node| node.agency.id());
-            if !agency.is_some_and(|agency| agencies.insert(agency)) {
+            if !agency.is_some_and(|agency| planned_agencies.insert(agency)) {
                 continue;
             }
-            // Cycle through the fates, so that they differ.
+
+            // Cycle through the fates, so that they differ. Fate 0 is never admitted, and 1 stays a member.
             fate = (fate + 1) % 6;
             if fate > 0 {
-                plan(self, node, Change::Admit, 1, early);
+                self.plan_step(node, Change::Admit, FIRST_GENERATION, &phases.early);
             }
             let ending = match fate {
                 2 => Change::Suspend,
@@ -264,15 +322,26 @@ impl Simulation {
                 5 => Change::Revoke(Disposition::Purge),
                 _ => continue,
             };
-            let when = if self.below(2) == 0 { middle } else { late };
-            plan(self, node, ending, 1, when);
+            let phase = if self.below(2) == 0 { &phases.middle } else { &phases.late };
+            self.plan_step(node, ending, FIRST_GENERATION, phase);
         }
+    }
 
-        let at = chaos / 4 + self.below(chaos / 2);
-        self.schedule(Duration::from_millis(at), Happening::Rotate);
-        if let Some(charter) = &mut self.charter {
-            charter.steps = steps;
-        }
+    /// Schedules a change of a node's membership for a random time within `phase`.
+    fn plan_step(&mut self, node: usize, change: Change, generation: u32, phase: &Range<u64>) {
+        let move_at = phase.start + self.below(phase.end - phase.start);
+        let Some(charter) = &mut self.charter else { return };
+        let number = charter.steps.len();
+        charter.steps.push(Step { node, change, generation, motion: None, is_carried: false });
+        self.schedule_in_millis(move_at, Happening::Move { number });
+    }
+
+    fn council_step(&self, number: usize) -> Option<&Step> {
+        self.charter.as_ref()?.steps.get(number)
+    }
+
+    fn council_step_mut(&mut self, number: usize) -> Option<&mut Step> {
+        self.charter.as_mut()?.steps.get_mut(number)
     }
 
     /// Returns the federation state of a node that starts without any acts.
@@ -292,7 +361,7 @@ impl Simulation {
     pub(super) fn introduce(&mut self, index: usize) -> Run {
         let seed = self.seed;
         let federation = self.federation;
-        let now = self.local(index);
+        let now = self.local_time(index);
         let Some(charter) = &self.charter else { return Ok(()) };
         let is_founder = index < charter.founders;
         let founding = charter.founding.clone();
@@ -314,45 +383,37 @@ impl Simulation {
 
     /// Starts a step: a seat moves the decision, or the agency resigns.
     pub(super) fn propose(&mut self, number: usize) -> Run {
-        let steps = self.charter.as_ref().map(|charter| &charter.steps);
-        let step = steps.and_then(|steps| steps.get(number));
-        if step.is_some_and(|step| step.change == Change::Resign) {
+        if self.council_step(number).is_some_and(|step| step.change == Change::Resign) {
             return self.resign(number);
         }
-
-        let Some(act) = self.motion(number) else {
+        let Some(motion) = self.motion(number) else {
             self.schedule(LATER, Happening::Move { number });
             return Ok(());
         };
 
-        let id = act.id();
-        let bytes = Act::Motion(act).encode();
-        if self.submit_act(0, &bytes)? == Some(0) {
+        let id = motion.id();
+        let act = Act::Motion(motion).encode();
+        if self.submit_act(MOVER, &act)? == Submission::NotTaken {
             self.schedule(LATER, Happening::Move { number });
             return Ok(());
         }
+        self.remember_signed(act);
 
-        self.sign(bytes);
-        let step = self.charter.as_mut().and_then(|charter| charter.steps.get_mut(number));
-        let node = step.map(|step| {
-            step.motion = Some(id);
-            step.node
-        });
+        let wait = self.below(5000);
+        self.schedule_in_millis(wait, Happening::Second { number });
 
-        let wait = Duration::from_millis(self.below(5000));
-        self.schedule(wait, Happening::Second { number });
-        if let Some(node) = node.filter(|node| self.is_honest(*node) && self.is_expelled(*node)) {
-            self.note_lost_copy(node, vec![node]);
+        let Some(step) = self.council_step_mut(number) else { return Ok(()) };
+        step.motion = Some(id);
+        let subject = step.node;
+        if self.is_honest(subject) && self.is_expelled(subject) {
+            self.note_lost_copy(subject, vec![subject]);
         }
         Ok(())
     }
 
     /// Makes the agency of a step resign, once its node knows that it is a member.
     fn resign(&mut self, number: usize) -> Run {
-        let steps = self.charter.as_ref().map(|charter| &charter.steps);
-        let Some(node) = steps.and_then(|steps| steps.get(number)).map(|step| step.node) else {
-            return Ok(());
-        };
+        let Some(node) = self.council_step(number).map(|step| step.node) else { return Ok(()) };
 
         let subject = self.nodes.get(node).and_then(|resigning| {
             let member = resigning.replica()?.federation().member(&resigning.agency.id())?;
@@ -365,19 +426,19 @@ impl Simulation {
 
         let key = seat_key(self.seed, node);
         let vote = Act::Vote(Vote::sign(&key, &self.federation, subject, true, self.now)).encode();
-        if self.submit_act(node, &vote)? == Some(0) {
+        if self.submit_act(node, &vote)? == Submission::NotTaken {
             self.schedule(LATER, Happening::Move { number });
             return Ok(());
         }
 
-        self.sign(vote);
-        self.carried(number, subject);
+        self.remember_signed(vote);
+        self.mark_carried(number, subject);
         self.note_lost_copy(node, vec![node]);
         Ok(())
     }
 
     /// Records that a step has taken effect, and through which motion.
-    fn carried(&mut self, number: usize, by: MotionId) {
+    fn mark_carried(&mut self, number: usize, by: MotionId) {
         let step = self.charter.as_mut().and_then(|charter| charter.steps.get_mut(number));
         if let Some(step) = step {
             step.is_carried = true;
@@ -396,34 +457,42 @@ impl Simulation {
 
     /// Returns the motion for a step, if the earlier steps are done and the mover's node is ready.
     fn motion(&mut self, number: usize) -> Option<Motion> {
-        let seed = self.seed;
-        let federation = self.federation;
-        let now = self.now;
-
-        let charter = self.charter.as_ref()?;
-        let step = charter.steps.get(number)?;
-        let mut before =
-            charter.steps.iter().take(number).filter(|earlier| earlier.node == step.node);
-        if !before.all(|earlier| earlier.is_carried) {
+        let step = self.council_step(number)?;
+        let earlier_steps = self.charter.as_ref()?.steps.iter().take(number);
+        let mut earlier_for_node = earlier_steps.filter(|earlier| earlier.node == step.node);
+        if !earlier_for_node.all(|earlier| earlier.is_carried) {
             return None;
         }
 
+        let mover = self.replica_at(MOVER)?;
+        let charter = mover.federation().charter()?.id();
+        let decision = self.decision_for(step, mover)?;
+        // The disposition may differ from the planned one, and the expected fate must follow it.
+        if let Decision::Revoke { disposition, .. } = &decision {
+            self.council_step_mut(number)?.change = Change::Revoke(*disposition);
+        }
+
+        let statement =
+            MotionStatement { charter, decision, reason: String::new(), issued_at: self.now };
+        Motion::sign(&seat_key(self.seed, MOVER), &self.federation, &statement).ok()
+    }
+
+    /// Returns the decision that carries out a step, or `None` for a resignation, which needs none.
+    fn decision_for(&self, step: &Step, mover: &Replica<Disk>) -> Option<Decision> {
         let node = self.nodes.get(step.node)?;
         let agency = node.agency.id();
-        let replica = self.nodes.first()?.replica()?;
-        let charter = replica.federation().charter()?.id();
         let generation = step.generation;
-
-        let decision = match step.change {
+        Some(match step.change {
             Change::Admit => {
-                Decision::Admit { card: card(seed, step.node, node, federation, now), generation }
+                let card = card(self.seed, step.node, node, self.federation, self.now);
+                Decision::Admit { card, generation }
             }
             Change::Suspend => Decision::Suspend { agency, generation },
             Change::Resign => return None,
             Change::Revoke(disposition) => {
-                let held = replica.catalogues().find(|catalogue| catalogue.id() == agency);
-                let head = held.and_then(|held| held.head.clone());
-                let (disposition, last_head) = match (disposition, head) {
+                let held_head =
+                    mover.catalogue(&agency).and_then(|catalogue| catalogue.head.clone());
+                let (disposition, last_head) = match (disposition, held_head) {
                     (Disposition::Keep, Some(head)) => (Disposition::Keep, Some(head)),
                     // The mover cannot pin a head that it does not hold.
                     (Disposition::Keep, None) => (Disposition::Hide, None),
@@ -431,55 +500,47 @@ impl Simulation {
                 };
                 Decision::Revoke { agency, generation, disposition, last_head, successor: None }
             }
-        };
-
-        if let Decision::Revoke { disposition, .. } = &decision {
-            let change = Change::Revoke(*disposition);
-            let steps = &mut self.charter.as_mut()?.steps;
-            steps.get_mut(number)?.change = change;
-        }
-        let statement =
-            MotionStatement { charter, decision, reason: String::new(), issued_at: now };
-        Motion::sign(&seat_key(seed, 0), &federation, &statement).ok()
+        })
     }
 
     /// Makes another seat vote for a motion, once its node knows it.
     pub(super) fn second(&mut self, number: usize) -> Run {
-        let steps = self.charter.as_ref().map(|charter| &charter.steps);
-        let Some(step) = steps.and_then(|steps| steps.get(number)) else { return Ok(()) };
-        let Some(motion) = step.motion else { return Ok(()) };
-        let key = seat_key(self.seed, 1);
+        let Some(motion) = self.council_step(number).and_then(|step| step.motion) else {
+            return Ok(());
+        };
+
+        let key = seat_key(self.seed, SECONDER);
         let vote = Act::Vote(Vote::sign(&key, &self.federation, motion, true, self.now)).encode();
-        if self.submit_act(1, &vote)? == Some(0) {
+        if self.submit_act(SECONDER, &vote)? == Submission::NotTaken {
             self.schedule(LATER, Happening::Second { number });
             return Ok(());
         }
-        self.sign(vote);
-        self.carried(number, motion);
+        self.remember_signed(vote);
+        self.mark_carried(number, motion);
         Ok(())
     }
 
-    fn sign(&mut self, act: Vec<u8>) {
+    fn remember_signed(&mut self, act: Vec<u8>) {
         if let Some(charter) = &mut self.charter {
             charter.signed.push(act);
         }
     }
 
-    /// Submits an act to a node, and returns the number of new acts. That is 0 if the node is down
-    /// or lacks the act's subject, and `None` if the node failed while storing it.
-    fn submit_act(&mut self, index: usize, act: &[u8]) -> Run<Option<usize>> {
-        let now = self.local(index);
-        let Some(node) = self.nodes.get_mut(index) else { return Ok(Some(0)) };
-        let State::Up(replica) = &mut node.state else { return Ok(Some(0)) };
+    /// Submits an act to a node.
+    fn submit_act(&mut self, index: usize, act: &[u8]) -> Run<Submission> {
+        let now = self.local_time(index);
+        let Some(node) = self.nodes.get_mut(index) else { return Ok(Submission::NotTaken) };
+        let State::Up(replica) = &mut node.state else { return Ok(Submission::NotTaken) };
         let Ok((taken, outputs)) = replica.take_acts(&[act.to_vec()], now) else {
             self.fail(index)?;
-            return Ok(None);
+            return Ok(Submission::Done);
         };
+
         let count = taken.unwrap_or(0);
         self.note(|| format!("{index}: hands in {count} act of the council"));
-        self.carry_out(index, outputs)?;
+        self.perform_outputs(index, outputs)?;
         self.check_step(index)?;
-        Ok(Some(count))
+        Ok(if count == 0 { Submission::NotTaken } else { Submission::Done })
     }
 
     /// Resubmits all signed acts, in case a disk loss has destroyed them.
@@ -487,7 +548,7 @@ impl Simulation {
         let Some(charter) = &self.charter else { return Ok(()) };
         let acts: Vec<Vec<u8>> = charter.founding.iter().chain(&charter.signed).cloned().collect();
         for act in acts {
-            self.submit_act(0, &act)?;
+            self.submit_act(MOVER, &act)?;
         }
         Ok(())
     }
@@ -498,22 +559,14 @@ impl Simulation {
             return Ok(());
         };
         let seed = self.seed;
-        let now = self.local(index);
+        let now = self.local_time(index);
         let Some(node) = self.nodes.get_mut(index) else { return Ok(()) };
 
-        let mut agency = node.agency.clone();
         let key = Node::secret(seed, "simulated next key", index);
-        let keys = Keys {
-            key: key.public(),
-            next_key_commitment: Node::secret(seed, "simulated last key", index)
-                .public()
-                .commitment(),
-            recovery_threshold: 0,
-            recovery_keys: Vec::new(),
-            issued_at: now,
-        };
-        let statement = agency.sign_rotation(&keys, &node.signer.key, &key);
-        agency.follow(statement.clone()).expect("the key that was committed to");
+        let next_key = Node::secret(seed, "simulated last key", index);
+        let statement = sign_rotation(node, &key, &next_key, now);
+        let mut rotated = node.agency.clone();
+        rotated.follow(statement.clone()).expect("the key that was committed to");
 
         let State::Up(replica) = &mut node.state else {
             self.schedule(LATER, Happening::Rotate);
@@ -527,17 +580,9 @@ impl Simulation {
 
         // The keys are saved before anything is announced.
         node.retired_keys = replica.retired_keys();
-        let statements = [node.agency.statements().to_vec(), agency.statements().to_vec()];
-        let signer = Signer::new(&agency, key).expect("the key of the statement");
-        let old = core::mem::replace(&mut node.signer, signer);
-        node.agency = agency;
-        node.is_key_stolen = true;
-
-        let agency = node.agency.id();
-        let heads = BTreeSet::new();
-        let records = BTreeSet::new();
+        let theft = switch_key(node, rotated, key);
         if let Some(charter) = &mut self.charter {
-            charter.theft = Some(Theft { agency, signer: old, statements, heads, records });
+            charter.theft = Some(theft);
         }
 
         self.forget_witnesses(index);
@@ -545,7 +590,7 @@ impl Simulation {
         self.note(|| format!("{index}: replaces its key"));
         match result {
             Ok(outputs) => {
-                self.carry_out(index, outputs)?;
+                self.perform_outputs(index, outputs)?;
                 self.check_step(index)
             }
             Err(_) => self.fail(index),
@@ -588,7 +633,7 @@ impl Simulation {
     pub(super) fn steal(&mut self, thief: usize) -> Option<Vec<u8>> {
         let theft = self.charter.as_mut()?.theft.as_mut()?;
         let replica = self.nodes.get(thief)?.replica()?;
-        let held = replica.catalogues().find(|catalogue| catalogue.id() == theft.agency)?;
+        let held = replica.catalogue(&theft.agency)?;
         let chance = &mut self.liars.chance;
         let (announcement, head, record) =
             super::liar::stolen(theft, held, &self.federation, chance)?;

@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::disk::Disk;
 use super::node::{CatalogueHistory, Node, records_of};
 use super::tally::Fault;
 use super::{Run, Simulation, Violation};
@@ -73,124 +74,147 @@ impl Simulation {
     /// Checks that an accepted record was signed by its agency for this federation, and that an
     /// honest agency signs only one for each position.
     fn check_record(&mut self, index: usize, record: &Record) -> Run {
-        if !self.register.authentic.contains(&record.id()) {
-            let agency = self.nodes.iter().find(|node| node.agency.id() == record.agency());
-            let is_signed =
-                agency.is_some_and(|node| record.verify(&node.agency, &self.federation).is_ok());
-            if !is_signed {
-                return Err(self.broken(
-                    Violation::Forged,
-                    &format!("{index} took in a record that {} did not sign", record.agency()),
-                ));
-            }
-            self.register.authentic.insert(record.id());
-        }
+        self.check_authentic(index, record)?;
 
         let author = self.nodes.iter().position(|node| node.agency.id() == record.agency());
-        let Some(author) = author.filter(|author| *author < self.honest) else { return Ok(()) };
+        let Some(author) = author.filter(|author| self.is_honest(*author)) else { return Ok(()) };
         if self.is_key_stolen(&record.agency()) {
             return Ok(()); // A thief may have signed it, and this node may not know yet.
         }
+        self.check_not_superseded(index, record)?;
+        self.check_signed_once(author, record)
+    }
 
-        let seen = self.nodes.get(index).and_then(|node| node.shown.get(&record.agency()));
-        let gone = seen.and_then(|seen| seen.gone.get(&record.entity()));
-        let live = seen.and_then(|seen| seen.live.get(&record.entity()));
-        let is_superseded = gone.max(live).is_some_and(|newest| record.position() < *newest);
-        if record.kind() != RecordKind::Withdrawal
-            && !self.is_excused(&record.agency())
-            && is_superseded
-        {
-            let what = format!("{index} takes in {:?}, which was superseded", record.position());
-            return Err(self.broken(Violation::Resurrected, &what));
+    fn check_authentic(&mut self, index: usize, record: &Record) -> Run {
+        if self.register.authentic.contains(&record.id()) {
+            return Ok(());
         }
+        let author = self.nodes.iter().find(|node| node.agency.id() == record.agency());
+        if author.is_none_or(|author| record.verify(&author.agency, &self.federation).is_err()) {
+            let what = format!("{index} took in a record that {} did not sign", record.agency());
+            return Err(self.failure(Violation::Forged, &what));
+        }
+        self.register.authentic.insert(record.id());
+        Ok(())
+    }
 
+    /// Checks that a node takes in no record that is older than what it has shown for the entity.
+    fn check_not_superseded(&self, index: usize, record: &Record) -> Run {
+        if record.kind() == RecordKind::Withdrawal || self.is_excused(&record.agency()) {
+            return Ok(());
+        }
+        let history = self.nodes.get(index).and_then(|node| node.shown.get(&record.agency()));
+        if history.is_some_and(|history| is_superseded(history, record)) {
+            let what = format!("{index} takes in {:?}, which was superseded", record.position());
+            return Err(self.failure(Violation::Resurrected, &what));
+        }
+        Ok(())
+    }
+
+    /// Checks that an honest author signs one record for a position, unless it could not know of the first.
+    fn check_signed_once(&mut self, author: usize, record: &Record) -> Run {
         let key = (record.agency(), record.position());
         let first_signed = *self.register.signed.entry(key).or_insert(record.id());
-        if first_signed != record.id() && !self.register.forked.contains(&record.agency()) {
-            // Any responding peer with data from that epoch would have made it start the next.
-            let could_know = self.nodes.get(author).is_none_or(|node| {
-                let comeback = &node.comeback;
-                let knew_epoch = |peer: &usize| {
-                    let knew = comeback.knew.get(peer);
-                    knew.is_some_and(|knew| knew.epoch >= record.position().epoch)
-                };
-                !comeback.is_forgetful || comeback.answered.iter().any(knew_epoch)
-            });
-            if could_know {
-                return Err(self.broken(
-                    Violation::SignedTwice,
-                    &format!("{author} signed two records for {:?}", record.position()),
-                ));
-            }
-            self.register.forked.insert(record.agency());
+        if first_signed == record.id() || self.register.forked.contains(&record.agency()) {
+            return Ok(());
         }
+
+        if self
+            .nodes
+            .get(author)
+            .is_none_or(|node| could_know_of_epoch(node, record.position().epoch))
+        {
+            let what = format!("{author} signed two records for {:?}", record.position());
+            return Err(self.failure(Violation::SignedTwice, &what));
+        }
+        self.register.forked.insert(record.agency());
         Ok(())
     }
 
     /// Checks that a held head matches its set exactly and is not lower than an earlier one, and
     /// that no removed record reappears.
     fn check_catalogue(&mut self, index: usize, agency: &AgencyId) -> Run {
-        let is_author_honest = self.is_honest_agency(agency);
-        let is_excused = self.is_excused(agency);
-        let is_key_stolen = self.is_key_stolen(agency);
-        let Some(replica) = self.nodes.get(index).and_then(super::node::Node::replica) else {
-            return Ok(());
-        };
-        let Some(catalogue) = replica.catalogues().find(|catalogue| catalogue.id() == *agency)
-        else {
-            return Ok(());
-        };
+        let Some(replica) = self.replica_at(index) else { return Ok(()) };
+        let Some(catalogue) = replica.catalogue(agency) else { return Ok(()) };
+        self.check_verified_range(index, replica, catalogue)?;
 
-        let checked = catalogue.checked;
-        let unverified = replica.store().unverified_after(agency, Position::START, usize::MAX);
-        let passed_over =
-            unverified.unwrap_or_default().into_iter().find(|record| record.position() <= checked);
-        let head = catalogue.head.clone();
+        let Some(head) = catalogue.head.clone() else { return Ok(()) };
+        let is_new_head = self.note_shown_head(index, &head)?;
+        if !is_new_head {
+            return Ok(());
+        }
+
+        let Some(replica) = self.replica_at(index) else { return Ok(()) };
+        let records = records_of(replica.store(), agency);
+        if digest_of(&records) != head.commitment().digest {
+            let what = format!("{index} calls a set complete that {agency} did not sign");
+            return Err(self.failure(Violation::Omission, &what));
+        }
+        if self.is_honest_agency(agency) {
+            self.check_history(index, head, &records)
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Checks that the first unverified record that a catalogue counts as checked is not a forgery.
+    fn check_verified_range(
+        &self,
+        index: usize,
+        replica: &Replica<Disk>,
+        catalogue: &Catalogue,
+    ) -> Run {
+        let unverified =
+            replica.store().unverified_after(&catalogue.id(), Position::START, usize::MAX);
+        let passed_over = unverified
+            .unwrap_or_default()
+            .into_iter()
+            .find(|record| record.position() <= catalogue.checked);
         if let Some(record) = passed_over
             && record.verify(&catalogue.agency, &self.federation).is_err()
         {
             let what =
                 format!("{index} counts {:?} as checked, which is forged", record.position());
-            return Err(self.broken(Violation::Forged, &what));
+            return Err(self.failure(Violation::Forged, &what));
         }
+        Ok(())
+    }
 
-        let Some(head) = head else { return Ok(()) };
-        let Some(node) = self.nodes.get_mut(index) else { return Ok(()) };
-        let super::node::State::Up(replica) = &node.state else { return Ok(()) };
-        let seen = node.shown.entry(*agency).or_default();
+    /// Records the head that a node shows, and returns whether it is new. Fails if it is a lower one.
+    fn note_shown_head(&mut self, index: usize, head: &Head) -> Run<bool> {
+        let Some(node) = self.nodes.get_mut(index) else { return Ok(false) };
+        let history = node.shown.entry(head.agency()).or_default();
         let rank = head.rank();
-        if seen.head == Some(rank) {
-            return Ok(());
+        if history.head == Some(rank) {
+            return Ok(false);
         }
-        if seen.head.is_some_and(|last| last > rank) {
-            let what = format!("{index} went back from {:?} to {rank:?}", seen.head);
-            return Err(self.broken(Violation::RolledBack, &what));
+        if history.head.is_some_and(|last| last > rank) {
+            let what = format!("{index} went back from {:?} to {rank:?}", history.head);
+            return Err(self.failure(Violation::RolledBack, &what));
         }
-        seen.head = Some(rank);
+        history.head = Some(rank);
+        Ok(true)
+    }
 
-        let records = records_of(replica.store(), agency);
-        let mut set = SetDigest::empty();
-        for record in &records {
-            set.add(&record.id());
-        }
-        if set.digest() != head.commitment().digest {
-            let what = format!("{index} calls a set complete that {agency} did not sign");
-            return Err(self.broken(Violation::Omission, &what));
-        }
+    /// Compares an honest agency's new head and records with those that a node has shown before.
+    fn check_history(&mut self, index: usize, head: Head, records: &[Record]) -> Run {
+        let agency = head.agency();
+        let position = head.position();
+        let is_key_stolen = self.is_key_stolen(&agency);
+        let is_excused = self.is_excused(&agency);
+        let Some(node) = self.nodes.get_mut(index) else { return Ok(()) };
+        let history = node.shown.entry(agency).or_default();
 
-        if is_author_honest && !is_key_stolen {
-            if seen.heads.iter().any(|former| Fork::between(former, &head).is_some()) {
-                self.register.provable.insert(*agency);
+        if !is_key_stolen {
+            if history.heads.iter().any(|former| Fork::between(former, &head).is_some()) {
+                self.register.provable.insert(agency);
             }
             // There is one list for each pair of nodes.
-            seen.heads.reserve_exact(1);
-            seen.heads.push(head);
+            history.heads.reserve_exact(1);
+            history.heads.push(head);
         }
-        if is_author_honest
-            && !is_excused
-            && let Some(what) = resurrected(seen, rank.position, &records)
-        {
-            return Err(self.broken(Violation::Resurrected, &format!("{index} {what}")));
+        if !is_excused && let Some(what) = find_resurrected(history, position, records) {
+            return Err(self.failure(Violation::Resurrected, &format!("{index} {what}")));
         }
         Ok(())
     }
@@ -205,7 +229,7 @@ impl Simulation {
         let author = self.nodes.iter().take(self.honest).find(|node| node.agency.id() == agency);
         if author.is_some_and(|author| !author.comeback.is_forgetful && !author.is_key_stolen) {
             let what = format!("{index} says that {agency} forked, which is honest");
-            return Err(self.broken(Violation::Fork, &what));
+            return Err(self.failure(Violation::Fork, &what));
         }
         Ok(())
     }
@@ -216,7 +240,7 @@ impl Simulation {
         match self.register.provable.difference(&self.register.forks_reported).next() {
             None => Ok(()),
             Some(agency) => {
-                Err(self.broken(Violation::Fork, &format!("nobody said that {agency} forked")))
+                Err(self.failure(Violation::Fork, &format!("nobody said that {agency} forked")))
             }
         }
     }
@@ -224,14 +248,14 @@ impl Simulation {
     /// Returns whether a publisher waits for a catalogue of which no honest node has a complete copy.
     /// Parts are not served, so the nodes differ until its operator starts a new catalogue.
     fn is_beyond_recovery(&self, publisher: &Node) -> bool {
-        let is_whole = |held: &Catalogue| {
-            held.id() == publisher.agency.id()
-                && held.head.as_ref().is_some_and(|head| held.fulfils(head))
-        };
-        let mut replicas = self.nodes.iter().take(self.honest).filter_map(Node::replica);
-        publisher.comeback.has_lost_data
-            && publisher.replica().is_some_and(Replica::is_recovering)
-            && !replicas.any(|replica| replica.catalogues().any(is_whole))
+        let is_recovering = publisher.replica().is_some_and(Replica::is_recovering);
+        if !publisher.comeback.has_lost_data || !is_recovering {
+            return false;
+        }
+
+        let replicas = self.nodes.iter().take(self.honest).filter_map(Node::replica);
+        let mut copies = replicas.filter_map(|replica| replica.catalogue(&publisher.agency.id()));
+        !copies.any(|copy| copy.head.as_ref().is_some_and(|head| copy.fulfils(head)))
     }
 
     /// Returns the root over the honest agencies, if all honest nodes are up and agree on them.
@@ -239,27 +263,26 @@ impl Simulation {
         let publishers = self.nodes.iter().take(self.honest);
         let recoverable = publishers.filter(|node| !self.is_beyond_recovery(node));
         let agencies: BTreeSet<AgencyId> = recoverable.map(|node| node.agency.id()).collect();
-        let heads = |index: usize| -> Option<Vec<(AgencyId, HeadId)>> {
-            let replica = self.nodes.get(index)?.replica()?;
-            let held = replica.catalogues().filter(|catalogue| agencies.contains(&catalogue.id()));
-            Some(
-                held.filter_map(|catalogue| Some((catalogue.id(), catalogue.head.as_ref()?.id())))
-                    .collect(),
-            )
+        let heads_at = |index: usize| -> Option<Vec<(AgencyId, HeadId)>> {
+            let replica = self.replica_at(index)?;
+            let head_id =
+                |agency: &AgencyId| Some((*agency, replica.catalogue(agency)?.head.as_ref()?.id()));
+            Some(agencies.iter().filter_map(head_id).collect())
         };
 
-        let first = heads(0)?;
-        let is_common = (1..self.honest).all(|index| heads(index).as_ref() == Some(&first));
+        let first_heads = heads_at(0)?;
+        let is_common =
+            (1..self.honest).all(|index| heads_at(index).as_ref() == Some(&first_heads));
         if !is_common {
             return None;
         }
 
-        let mut bytes: Vec<u8> = Vec::new();
-        for (agency, head) in &first {
-            bytes.extend_from_slice(agency.as_bytes());
-            bytes.extend_from_slice(head.as_bytes());
+        let mut hash_input: Vec<u8> = Vec::new();
+        for (agency, head) in &first_heads {
+            hash_input.extend_from_slice(agency.as_bytes());
+            hash_input.extend_from_slice(head.as_bytes());
         }
-        Some(Digest::from_bytes(hash("dela 1 root", &[&bytes])))
+        Some(Digest::from_bytes(hash("dela 1 root", &[&hash_input])))
     }
 
     /// Returns whether all honest nodes know the same newest head of every dishonest agency, and
@@ -270,11 +293,10 @@ impl Simulation {
         let dishonest = self.nodes.iter().skip(self.honest).map(|node| node.agency.id());
         dishonest.filter(|agency| self.is_common(agency)).all(|agency| {
             let newest_at = |index: usize| {
-                let replica = self.nodes.get(index)?.replica()?;
-                let catalogue = replica.catalogues().find(|catalogue| catalogue.id() == agency)?;
-                let newest =
-                    catalogue.head.iter().chain(&catalogue.claimed).map(Head::rank).max()?;
-                Some((newest, catalogue.head.as_ref().map(Head::rank) == Some(newest)))
+                let catalogue = self.replica_at(index)?.catalogue(&agency)?;
+                let newest_rank = catalogue.newest_rank()?;
+                let holds_its_set = catalogue.head.as_ref().map(Head::rank) == Some(newest_rank);
+                Some((newest_rank, holds_its_set))
             };
             let first = newest_at(0);
             (1..self.honest).all(|index| newest_at(index) == first)
@@ -300,7 +322,7 @@ impl Simulation {
             let mut whole = replica.catalogues().filter(is_whole).map(Catalogue::id);
             if let Some(agency) = whole.find(|agency| !whole_in_store.contains(agency)) {
                 let what = format!("{index} has all records of {agency}, but reports a gap");
-                return Err(self.broken(Violation::Diverged, &what));
+                return Err(self.failure(Violation::Diverged, &what));
             }
         }
         Ok(())
@@ -313,17 +335,17 @@ impl Simulation {
             lines.push("not all is decided".to_owned());
         }
         for (author, agency) in self.nodes.iter().map(|node| node.agency.id()).enumerate() {
-            let held = |index: usize| {
-                let replica = self.nodes.get(index)?.replica()?;
-                let catalogue = replica.catalogues().find(|catalogue| catalogue.id() == agency)?;
-                let position = |head: &Option<Head>| {
+            let view_at = |index: usize| {
+                let replica = self.replica_at(index)?;
+                let catalogue = replica.catalogue(&agency)?;
+                let describe = |head: &Option<Head>| {
                     head.as_ref()
                         .map(|head| (head.position().epoch, head.position().seq, head.id().short()))
                 };
-                Some((position(&catalogue.head), position(&catalogue.claimed)))
+                Some((describe(&catalogue.head), describe(&catalogue.claimed)))
             };
-            let views: Vec<_> = (0..self.honest).map(held).collect();
-            if views.iter().any(|view| *view != held(0)) {
+            let views: Vec<_> = (0..self.honest).map(view_at).collect();
+            if views.iter().any(|view| *view != view_at(0)) {
                 let kind = if author < self.honest { "honest" } else { "dishonest" };
                 lines.push(format!("{kind} agency of {author}: {views:?}"));
             }
@@ -334,35 +356,34 @@ impl Simulation {
     /// Checks that all honest nodes hold the same records of every agency.
     pub(super) fn check_equality(&self) -> Run {
         for agency in self.nodes.iter().map(|node| node.agency.id()) {
-            let held = |index: usize| -> Option<Vec<(RecordId, bool)>> {
-                let disk = self.nodes.get(index)?.replica()?.store();
+            let records_at = |index: usize| -> Option<Vec<(RecordId, bool)>> {
+                let disk = self.replica_at(index)?.store();
                 let records = records_of(disk, &agency);
                 Some(records.iter().map(|record| (record.id(), disk.shows(record))).collect())
             };
-            let complete = |index: usize| {
-                let replica = self.nodes.get(index).and_then(super::node::Node::replica);
-                replica.is_some_and(|replica| {
-                    replica
-                        .catalogues()
-                        .any(|catalogue| catalogue.id() == agency && catalogue.is_complete())
-                })
+            let is_complete_at = |index: usize| {
+                let catalogue =
+                    self.replica_at(index).and_then(|replica| replica.catalogue(&agency));
+                catalogue.is_some_and(Catalogue::is_complete)
             };
 
             let is_withheld =
-                (0..self.honest).any(|index| !complete(index)) && !self.is_honest_agency(&agency);
+                !self.is_honest_agency(&agency) && !(0..self.honest).all(is_complete_at);
             if is_withheld || !self.is_common(&agency) {
                 // The agency withholds its records, or is not a member.
                 continue;
             }
 
-            if let Some(other) = (1..self.honest).find(|index| held(*index) != held(0)) {
-                let [at_first, at_other] = [held(0), held(other)].map(Option::unwrap_or_default);
+            if let Some(other) = (1..self.honest).find(|index| records_at(*index) != records_at(0))
+            {
+                let [at_first, at_other] =
+                    [records_at(0), records_at(other)].map(Option::unwrap_or_default);
                 let differing = at_first.iter().filter(|record| !at_other.contains(record));
                 let what = format!(
                     "0 and {other} hold or show different records under one head of {agency}: {:?}",
                     differing.collect::<Vec<_>>()
                 );
-                return Err(self.broken(Violation::Diverged, &what));
+                return Err(self.failure(Violation::Diverged, &what));
             }
         }
         Ok(())
@@ -388,9 +409,37 @@ impl Simulation {
     }
 }
 
+/// Returns whether a node has shown a later record or a withdrawal for this record's entity.
+fn is_superseded(history: &CatalogueHistory, record: &Record) -> bool {
+    let entity = record.entity();
+    let newest = history.gone.get(&entity).max(history.live.get(&entity));
+    newest.is_some_and(|newest| record.position() < *newest)
+}
+
+/// Returns whether a node could know that it had used an epoch. Any responding peer with data from
+/// that epoch would have made it start the next.
+fn could_know_of_epoch(node: &Node, epoch: u32) -> bool {
+    let comeback = &node.comeback;
+    let knew_epoch =
+        |peer: &usize| comeback.knew.get(peer).is_some_and(|known| known.epoch >= epoch);
+    !comeback.is_forgetful || comeback.answered.iter().any(knew_epoch)
+}
+
+fn digest_of(records: &[Record]) -> Digest {
+    let mut set = SetDigest::empty();
+    for record in records {
+        set.add(&record.id());
+    }
+    set.digest()
+}
+
 /// Compares the records at a head with those shown before, and describes any superseded record that
 /// has reappeared.
-fn resurrected(seen: &mut CatalogueHistory, head: Position, records: &[Record]) -> Option<String> {
+fn find_resurrected(
+    history: &mut CatalogueHistory,
+    head_position: Position,
+    records: &[Record],
+) -> Option<String> {
     let live: BTreeMap<_, _> = records
         .iter()
         .filter(|record| record.kind() != RecordKind::Withdrawal)
@@ -398,16 +447,15 @@ fn resurrected(seen: &mut CatalogueHistory, head: Position, records: &[Record]) 
         .collect();
 
     for (entity, record) in &live {
-        let newer = seen.gone.get(entity).max(seen.live.get(entity));
-        if newer.is_some_and(|newer| record.position() < *newer) {
+        if is_superseded(history, record) {
             return Some(format!("shows {:?} again, which was superseded", record.position()));
         }
-        seen.gone.remove(entity);
+        history.gone.remove(entity);
     }
 
-    for entity in seen.live.keys().filter(|entity| !live.contains_key(*entity)) {
-        seen.gone.insert(*entity, head);
+    for entity in history.live.keys().filter(|entity| !live.contains_key(*entity)) {
+        history.gone.insert(*entity, head_position);
     }
-    seen.live = live.into_iter().map(|(entity, record)| (entity, record.position())).collect();
+    history.live = live.into_iter().map(|(entity, record)| (entity, record.position())).collect();
     None
 }

@@ -153,7 +153,7 @@ pub struct Simulation {
 struct DecodedActs(BTreeMap<Vec<u8>, Result<AnyAct, FederationError>>);
 
 impl DecodedActs {
-    fn give(
+    fn deliver_acts(
         &mut self,
         node: &mut Federation,
         acts: &[Vec<u8>],
@@ -233,40 +233,46 @@ impl Simulation {
         let first = Act::Charter(self.first.clone()).encode();
         self.submit_acts(0, &[first])?;
 
-        while self.step < if self.lasting.is_some() { LASTING_STEPS } else { STEPS } {
+        let steps = if self.lasting.is_some() { LASTING_STEPS } else { STEPS };
+        while self.step < steps {
             self.step += 1;
-            self.deliver()?;
-            self.network_changes();
-            self.honest_turn()?;
-            self.honest_turn()?;
-            self.lasting_turn()?;
-
-            if self.per_mille(300) {
-                self.plot();
-            }
-            if self.per_mille(500) {
-                let one = self.index(NODES);
-                let other = self.index(NODES);
-                if one != other && !self.is_cut(one, other) {
-                    self.exchange(one, other)?;
-                }
-            }
-            if self.per_mille(20) {
-                let node = self.index(NODES);
-                self.restart(node)?;
-            }
-            self.check()?;
+            self.run_step()?;
         }
 
         self.heal()?;
         self.settle_records()?;
         self.check_finality()?;
-        self.join()?;
-        self.sum_up();
+        self.check_newcomer()?;
+        self.count_outcomes();
         Ok(self.tally.clone())
     }
 
-    fn broken(&self, violation: Violation, what: impl Into<String>) -> Failure {
+    /// Runs one step of the chaos phase, and checks the invariants.
+    fn run_step(&mut self) -> Run {
+        self.deliver()?;
+        self.change_partition();
+        self.honest_turn()?;
+        self.honest_turn()?;
+        self.lasting_turn()?;
+        if self.per_mille(300) {
+            self.plot();
+        }
+
+        if self.per_mille(500) {
+            let one = self.index(NODES);
+            let other = self.index(NODES);
+            if one != other && !self.is_cut(one, other) {
+                self.exchange(one, other)?;
+            }
+        }
+        if self.per_mille(20) {
+            let node = self.index(NODES);
+            self.restart(node)?;
+        }
+        self.check()
+    }
+
+    fn failure(&self, violation: Violation, what: impl Into<String>) -> Failure {
         Failure { seed: self.seed, violation, what: what.into() }
     }
 
@@ -295,20 +301,19 @@ impl Simulation {
         self.side.as_ref().is_some_and(|side| side.get(one) != side.get(other))
     }
 
-    fn network_changes(&mut self) {
+    fn change_partition(&mut self) {
         if self.side.is_some() && self.per_mille(60) {
             self.side = None;
             self.note(|_| "the partition ends".to_owned());
         } else if self.side.is_none() && self.per_mille(25) {
             // Under the lasting rules, a single seat is often the one that is away.
-            let away =
-                (self.lasting.is_some() && self.per_mille(500)).then(|| self.index(NODES / 2));
-            let side = (0..NODES)
-                .map(|index| match away {
-                    Some(away) => index == away,
-                    None => self.per_mille(500),
-                })
-                .collect();
+            let isolates_one_seat = self.lasting.is_some() && self.per_mille(500);
+            let side = if isolates_one_seat {
+                let isolated = self.index(NODES / 2);
+                (0..NODES).map(|index| index == isolated).collect()
+            } else {
+                (0..NODES).map(|_| self.per_mille(500)).collect()
+            };
             self.side = Some(side);
             self.tally.did(Deed::Partition);
             self.note(|run| {
@@ -320,33 +325,33 @@ impl Simulation {
 
     /// Gives a node the acts that its own seat has signed, and lets it forward them.
     fn submit_acts(&mut self, node: usize, acts: &[Vec<u8>]) -> Run {
-        self.give(Sender::Node(node), node, acts)
+        self.deliver_acts(Sender::Node(node), node, acts)
     }
 
     /// Delivers acts to a node, which forwards the new ones.
-    fn give(&mut self, from: Sender, to: usize, acts: &[Vec<u8>]) -> Run {
+    fn deliver_acts(&mut self, from: Sender, to: usize, acts: &[Vec<u8>]) -> Run {
         let Some(node) = self.nodes.get_mut(to) else { return Ok(()) };
-        let was_in = node.digest();
-        let before = self.trace.is_some().then(|| node.clone());
-        let (new, error) = self.decoded.give(node, acts);
-        if node.digest() != was_in {
+        let digest_before = node.digest();
+        let state_before = self.trace.is_some().then(|| node.clone());
+        let (new_acts, error) = self.decoded.deliver_acts(node, acts);
+        if node.digest() != digest_before {
             self.changed.insert(to);
         }
 
         self.apply_pins(to);
-        if let Some(before) = before {
-            self.note_changes(to, &before);
+        if let Some(state_before) = state_before {
+            self.note_changes(to, &state_before);
         }
 
         if let (Some(error), Sender::Node(from)) = (&error, from) {
             let what = format!("node {to} refused what node {from} passed on: {error}");
-            return Err(self.broken(Violation::HonestRefused, what));
+            return Err(self.failure(Violation::HonestRefused, what));
         }
         if error.is_some() {
             self.tally.did(Deed::Refused);
         }
-        if !new.is_empty() {
-            self.spread(to, &new);
+        if !new_acts.is_empty() {
+            self.spread(to, &new_acts);
         }
         Ok(())
     }
@@ -385,7 +390,7 @@ impl Simulation {
         for mail in due {
             let is_cut = matches!(mail.from, Sender::Node(from) if self.is_cut(from, mail.to));
             if !is_cut {
-                self.give(mail.from, mail.to, &mail.acts)?;
+                self.deliver_acts(mail.from, mail.to, &mail.acts)?;
             }
         }
         Ok(())
@@ -401,22 +406,23 @@ impl Simulation {
         }
 
         for (from, to) in [(one, other), (other, one)] {
-            let lacking = lacking(self.node(from), self.node(to));
-            self.give(Sender::Node(from), to, &lacking)?;
+            let acts_missing_at = acts_missing_at(self.node(from), self.node(to));
+            self.deliver_acts(Sender::Node(from), to, &acts_missing_at)?;
         }
         Ok(self.node(one).digest() != one_before || self.node(other).digest() != other_before)
     }
 
     fn restart(&mut self, index: usize) -> Run {
-        let again = self.rebuilt(&self.node(index).encoded_acts(|_| true))?;
+        let restarted = self.rebuild_from_acts(&self.node(index).encoded_acts(|_| true))?;
         let node = self.node(index);
-        let is_same = evaluation(&again) == evaluation(node) && again.digest() == node.digest();
+        let is_same =
+            evaluation(&restarted) == evaluation(node) && restarted.digest() == node.digest();
         if !is_same {
             let what = format!("node {index} evaluates otherwise after a restart");
-            return Err(self.broken(Violation::ChangedByRestart, what));
+            return Err(self.failure(Violation::ChangedByRestart, what));
         }
         if let Some(node) = self.nodes.get_mut(index) {
-            *node = again;
+            *node = restarted;
         }
         self.tally.did(Deed::Restart);
         self.note(|_| format!("node {index} restarts"));
@@ -424,19 +430,19 @@ impl Simulation {
     }
 
     /// Builds a node from acts alone, with the same planted bugs.
-    fn rebuilt(&mut self, acts: &[Vec<u8>]) -> Run<Federation> {
-        let mut again = Federation::chartered(self.id);
+    fn rebuild_from_acts(&mut self, acts: &[Vec<u8>]) -> Run<Federation> {
+        let mut node = Federation::chartered(self.id);
         if let Some(flaw) = self.flaw {
-            again.plant(flaw);
+            node.plant(flaw);
         }
-        again.plant_in_rules(self.rule_flaw);
+        node.plant_in_rules(self.rule_flaw);
 
-        let (_, refused) = self.decoded.give(&mut again, acts);
+        let (_, refused) = self.decoded.deliver_acts(&mut node, acts);
         if let Some(error) = refused {
             let what = format!("a node refused its own acts: {error}");
-            return Err(self.broken(Violation::HonestRefused, what));
+            return Err(self.failure(Violation::HonestRefused, what));
         }
-        Ok(again)
+        Ok(node)
     }
 
     fn check(&mut self) -> Run {
@@ -444,7 +450,7 @@ impl Simulation {
             self.check_lasting(index)?;
             let node = self.node(index);
             if let Err(Broken(violation, what)) = self.ledger.check(node) {
-                return Err(self.broken(violation, format!("node {index}: {what}")));
+                return Err(self.failure(violation, format!("node {index}: {what}")));
             }
 
             let numbered: Vec<(u32, CharterId)> = node
@@ -452,9 +458,11 @@ impl Simulation {
                 .map(|(charter, _)| (charter.statement().number, charter.id()))
                 .collect();
             for (number, id) in numbered {
-                if *self.in_force.entry(number).or_insert(id) != id {
+                // All nodes must put the same charter in force under each number.
+                let first_seen = *self.in_force.entry(number).or_insert(id);
+                if first_seen != id {
                     let what = format!("node {index} has another charter {number}");
-                    return Err(self.broken(Violation::TwoCharters, what));
+                    return Err(self.failure(Violation::TwoCharters, what));
                 }
             }
         }
@@ -481,60 +489,69 @@ impl Simulation {
             self.check()?;
         }
         if is_changing {
-            return Err(self.broken(Violation::Livelock, "exchanges do not end"));
+            return Err(self.failure(Violation::Livelock, "exchanges do not end"));
         }
 
-        let reference = evaluation(self.node(0));
+        self.check_agreement()
+    }
+
+    /// Checks that all nodes have the same result, and that an independent recount agrees with it.
+    fn check_agreement(&self) -> Run {
         for index in 0..NODES {
             let node = self.node(index);
-            let is_same = evaluation(node) == reference
-                && (self.floods || node.digest() == self.node(0).digest());
-            if !is_same {
-                let kinds = |from, to| -> Vec<u8> {
-                    lacking(from, to).iter().filter_map(|act| act.first().copied()).collect()
+            if !self.agrees_with_first_node(node) {
+                let missing_kinds = |from, to| -> Vec<u8> {
+                    acts_missing_at(from, to)
+                        .iter()
+                        .filter_map(|act| act.first().copied())
+                        .collect()
                 };
                 let what = format!(
                     "nodes 0 and {index} differ after healing, and lack acts of the kinds {:?} and {:?}",
-                    kinds(node, self.node(0)),
-                    kinds(self.node(0), node)
+                    missing_kinds(node, self.node(0)),
+                    missing_kinds(self.node(0), node)
                 );
-                return Err(self.broken(Violation::Diverged, what));
+                return Err(self.failure(Violation::Diverged, what));
             }
             if let Err(Broken(violation, what)) = ledger::recount(node, &self.ledger) {
-                return Err(self.broken(violation, format!("node {index}: {what}")));
+                return Err(self.failure(violation, format!("node {index}: {what}")));
             }
         }
         Ok(())
     }
 
+    fn agrees_with_first_node(&self, node: &Federation) -> bool {
+        // After a flood, nodes may have dropped different motions beyond a seat's limit.
+        let first = self.node(0);
+        evaluation(node) == evaluation(first) && (self.floods || node.digest() == first.digest())
+    }
+
     /// Sends all acts to a new node in reverse order until nothing changes, and checks its result.
-    fn join(&mut self) -> Run {
-        let mut newcomer = self.rebuilt(&[])?;
+    fn check_newcomer(&mut self) -> Run {
+        let mut newcomer = self.rebuild_from_acts(&[])?;
         for _ in 0..DELIVERIES_MAX {
-            let mut acts = lacking(self.node(0), &newcomer);
+            let mut acts = acts_missing_at(self.node(0), &newcomer);
             acts.reverse();
-            match self.decoded.give(&mut newcomer, &acts) {
-                (_, Some(error)) => {
-                    let what = format!("a newcomer refused what node 0 has: {error}");
-                    return Err(self.broken(Violation::HonestRefused, what));
-                }
-                (new, None) if new.is_empty() => {
-                    let is_same = evaluation(&newcomer) == evaluation(self.node(0))
-                        && (self.floods || newcomer.digest() == self.node(0).digest());
-                    if is_same {
-                        return Ok(());
-                    }
-                    return Err(self.broken(Violation::Diverged, "a newcomer differs"));
-                }
-                (_, None) => {}
+            let (new_acts, error) = self.decoded.deliver_acts(&mut newcomer, &acts);
+            if let Some(error) = error {
+                let what = format!("a newcomer refused what node 0 has: {error}");
+                return Err(self.failure(Violation::HonestRefused, what));
             }
+            if !new_acts.is_empty() {
+                continue;
+            }
+
+            if !self.agrees_with_first_node(&newcomer) {
+                return Err(self.failure(Violation::Diverged, "a newcomer differs"));
+            }
+            return Ok(());
         }
-        Err(self.broken(Violation::Livelock, "a newcomer never has everything"))
+        Err(self.failure(Violation::Livelock, "a newcomer never has everything"))
     }
 }
 
 /// Returns the acts of one node that another does not have.
-fn lacking(from: &Federation, to: &Federation) -> Vec<Vec<u8>> {
+fn acts_missing_at(from: &Federation, to: &Federation) -> Vec<Vec<u8>> {
     let has: BTreeSet<_> = to.all_keys().into_iter().collect();
     from.encoded_acts(|key| !has.contains(key))
 }

@@ -4,7 +4,7 @@ use core::time::Duration;
 
 use super::disk::Disk;
 use super::network::Message;
-use super::node::{CatalogueHistory, Loss, Node, State, complete_at, records_of};
+use super::node::{CatalogueHistory, Loss, State, complete_at, records_of};
 use super::tally::Fault;
 use super::{Happening, Run, Simulation, Violation};
 use crate::id::{NodeId, hash};
@@ -33,51 +33,62 @@ impl Simulation {
         if !self.are_linked(from, to) {
             return Ok(());
         }
-
-        // A response to a request from before a restart is dropped.
-        let is_started = |start| self.nodes.get(to).is_some_and(|node| node.starts == start);
         match message {
-            Message::Gossip { bytes } => self.gossip(from, to, &bytes),
-            Message::Request { start, id, bytes } => match Request::decode(&bytes) {
-                Ok(request) => {
-                    self.next_serving += 1;
-                    let token = self.next_serving;
-                    // A dishonest node needs the request later, to tamper with its response.
-                    let question = (!self.is_honest(to)).then(|| request.clone());
-                    self.serving.insert(token, Serving { to: from, start, id, question });
-                    let from = self.node_id(from);
-                    self.handle_input(to, Input::Requested { from, token, request })
-                }
-                Err(error) => {
-                    let peer = self.node_id(from);
-                    let reason = error.to_string();
-                    self.handle_input(to, Input::Misbehaved { peer, reason })
-                }
-            },
-            Message::Response { start, id, bytes } if is_started(start) => {
-                match Response::decode(&bytes) {
-                    Ok(response) => {
-                        if let Response::Same | Response::Summaries(_) | Response::Heads(_) =
-                            response
-                        {
-                            self.note_heads_shown(from, to);
-                        }
-                        self.note_answer_received(to, id);
-                        self.handle_input(to, Input::Answered { id, response })
-                    }
-                    Err(_) => self.handle_input(to, Input::Failed { id, malformed: true }),
-                }
+            Message::Gossip { bytes } => self.deliver_gossip(from, to, &bytes),
+            Message::Request { start, id, bytes } => {
+                self.deliver_request(from, to, start, id, &bytes)
             }
-            Message::Response { .. } => Ok(()),
+            Message::Response { start, id, bytes } => {
+                // A response to a request from before a restart is dropped.
+                let is_same_run = self.nodes.get(to).is_some_and(|node| node.starts == start);
+                if is_same_run { self.deliver_response(from, to, id, &bytes) } else { Ok(()) }
+            }
         }
     }
 
-    fn gossip(&mut self, from: usize, to: usize, bytes: &[u8]) -> Run {
+    fn deliver_request(
+        &mut self,
+        from: usize,
+        to: usize,
+        start: u64,
+        id: u64,
+        bytes: &[u8],
+    ) -> Run {
+        let peer = self.node_id(from);
+        let request = match Request::decode(bytes) {
+            Ok(request) => request,
+            Err(error) => {
+                return self
+                    .handle_input(to, Input::Misbehaved { peer, reason: error.to_string() });
+            }
+        };
+
+        self.next_serving += 1;
+        let token = self.next_serving;
+        // A dishonest node needs the request later, to tamper with its response.
+        let question = (!self.is_honest(to)).then(|| request.clone());
+        self.serving.insert(token, Serving { to: from, start, id, question });
+        self.handle_input(to, Input::Requested { from: peer, token, request })
+    }
+
+    fn deliver_response(&mut self, from: usize, to: usize, id: u64, bytes: &[u8]) -> Run {
+        let Ok(response) = Response::decode(bytes) else {
+            return self.handle_input(to, Input::Failed { id, malformed: true });
+        };
+        if let Response::Same | Response::Summaries(_) | Response::Heads(_) = response {
+            self.note_heads_shown(from, to);
+        }
+        self.note_answer_received(to, id);
+        self.handle_input(to, Input::Answered { id, response })
+    }
+
+    fn deliver_gossip(&mut self, from: usize, to: usize, bytes: &[u8]) -> Run {
         let now = self.now;
         let sender = self.node_id(from);
         let Some(node) = self.nodes.get_mut(to) else { return Ok(()) };
         let last_seen = node.seen.insert(hash("gossip", &[bytes]), now);
-        if last_seen.is_some_and(|at| now.since(at) < SEEN) {
+        let is_duplicate = last_seen.is_some_and(|seen_at| now.since(seen_at) < SEEN);
+        if is_duplicate {
             return Ok(());
         }
 
@@ -90,19 +101,20 @@ impl Simulation {
     /// Passes an input to a replica that is up, and performs its outputs.
     pub(super) fn handle_input(&mut self, index: usize, input: Input) -> Run {
         // A flush copies the store, which is slow with hundreds of agencies.
-        let flushes = self.below(if self.hubs.is_some() { 2_000 } else { 10 }) == 0;
-        let now = self.local(index);
+        let inputs_per_flush = if self.hubs.is_some() { 2_000 } else { 10 };
+        let flushes = self.below(inputs_per_flush) == 0;
+        let now = self.local_time(index);
         let Some(input) = self.intercept(index, input) else { return Ok(()) };
         let Some(node) = self.nodes.get_mut(index) else { return Ok(()) };
         let State::Up(replica) = &mut node.state else { return Ok(()) };
         let result = replica.handle(input, now);
         let flushed = if flushes { replica.flush() } else { Ok(()) };
         let (Ok(outputs), Ok(())) = (result, flushed) else { return self.fail(index) };
-        self.carry_out(index, outputs)?;
+        self.perform_outputs(index, outputs)?;
         self.check_step(index)
     }
 
-    pub(super) fn carry_out(&mut self, index: usize, outputs: Vec<Output>) -> Run {
+    pub(super) fn perform_outputs(&mut self, index: usize, outputs: Vec<Output>) -> Run {
         for output in outputs {
             self.note(|| format!("{index}: {}", describe(&output)));
             match output {
@@ -132,8 +144,8 @@ impl Simulation {
             return self.handle_input(index, Input::Verified { id, holds });
         }
         let start = self.nodes.get(index).map_or(0, |node| node.starts);
-        let late = Duration::from_millis(self.below(2000));
-        self.schedule(late, Happening::Verified { node: index, start, id, holds });
+        let delay = Duration::from_millis(self.below(2000));
+        self.schedule(delay, Happening::Verified { node: index, start, id, holds });
         Ok(())
     }
 
@@ -178,7 +190,7 @@ impl Simulation {
         let Some(other) = self.index_of(peer) else { return Ok(()) };
         if self.is_honest(other) {
             let what = format!("{index} blamed {other} for {reason}");
-            return Err(self.broken(Violation::HonestBlamed, &what));
+            return Err(self.failure(Violation::HonestBlamed, &what));
         }
         self.tally.blames += 1;
         Ok(())
@@ -189,7 +201,7 @@ impl Simulation {
         let Some(other) = self.index_of(peer) else { return Ok(()) };
         if self.is_honest(index) && self.is_honest(other) {
             let what = format!("{index} cut off {other}");
-            return Err(self.broken(Violation::HonestBlamed, &what));
+            return Err(self.failure(Violation::HonestBlamed, &what));
         }
         let Some(node) = self.nodes.get_mut(index) else { return Ok(()) };
         if node.cut.insert(peer) {
@@ -251,13 +263,13 @@ impl Simulation {
             self.note_answer_sent(from, to, id, response);
         }
 
-        let sent = match question {
+        let outgoing = match question {
             None => Some((response.encode(), Duration::ZERO)),
             Some(question) => self.answer_falsely(from, to, &question, response),
         };
-        if let Some((bytes, late)) = sent {
+        if let Some((bytes, delay)) = outgoing {
             let message = Message::Response { start, id, bytes: bytes.into() };
-            self.send_late(from, to, &message, late);
+            self.send_late(from, to, &message, delay);
         }
         Ok(())
     }
@@ -270,7 +282,7 @@ impl Simulation {
         self.check_writes(index)?;
         self.go_down(index, Disk::crash)?;
         let wait = 500 + self.below(10_000);
-        self.schedule(Duration::from_millis(wait), Happening::Restart { node: index });
+        self.schedule_in_millis(wait, Happening::Restart { node: index });
         Ok(())
     }
 
@@ -337,24 +349,26 @@ impl Simulation {
     pub(super) fn start(&mut self, index: usize) -> Run {
         let seed = self.chance.rand_u64();
         let federation = self.federation_of(index);
-        let now = self.local(index);
+        let now = self.local_time(index);
         let Some(node) = self.nodes.get_mut(index) else { return Ok(()) };
         let State::Down(disk) = &mut node.state else { return Ok(()) };
         let own = Some((node.agency.clone(), node.signer.clone()));
 
         // A publication whose very last step failed is still complete on the disk, and will be
         // served to peers.
-        let whole = complete_at(&disk.flushed(), &node.agency.id());
-        node.published = whole.map_or(node.published, |whole| node.published.max(whole));
+        if let Some(complete_position) = complete_at(&disk.flushed(), &node.agency.id()) {
+            node.published = node.published.max(complete_position);
+        }
 
-        let opened = Replica::open((**disk).clone(), federation, own, seed, now);
-        let opened = opened.and_then(|mut replica| {
-            replica.set_retired_keys(node.retired_keys.clone()).map(|()| replica)
-        });
+        let opened =
+            Replica::open((**disk).clone(), federation, own, seed, now).and_then(|mut replica| {
+                replica.set_retired_keys(node.retired_keys.clone())?;
+                Ok(replica)
+            });
         let Ok(mut replica) = opened else {
             self.note(|| format!("{index}: cannot start, its disk is full"));
             let wait = 500 + self.below(10_000);
-            self.schedule(Duration::from_millis(wait), Happening::Restart { node: index });
+            self.schedule_in_millis(wait, Happening::Restart { node: index });
             return Ok(());
         };
 
@@ -373,7 +387,6 @@ impl Simulation {
 
         node.state = State::Up(Box::new(replica));
         node.starts += 1;
-        let id = node.id;
         let lost = node.lost.take();
         self.note(|| format!("{index}: start"));
 
@@ -382,38 +395,38 @@ impl Simulation {
             self.note_unaware_restart(index, loss);
         }
         self.introduce(index)?;
-        if !self.is_up(index) {
-            return Ok(());
-        }
+        if self.is_up(index) { self.connect_to_neighbours(index) } else { Ok(()) }
+    }
 
-        for other in self.neighbours(index) {
-            self.handle_input(other, Input::Connected(id))?;
-            let other = self.node_id(other);
-            self.handle_input(index, Input::Connected(other))?;
+    fn connect_to_neighbours(&mut self, index: usize) -> Run {
+        for neighbour in self.neighbours(index) {
+            self.handle_input(neighbour, Input::Connected(self.node_id(index)))?;
+            self.handle_input(index, Input::Connected(self.node_id(neighbour)))?;
         }
         self.schedule_wake(index);
         Ok(())
     }
 
     pub(super) fn schedule_wake(&mut self, index: usize) {
-        let local = self.local(index);
-        let Some(replica) = self.nodes.get(index).and_then(Node::replica) else { return };
-        let wait = replica.wake_at().since(local).max(Duration::from_millis(1));
-        let at = self.now.after(wait);
+        let node_time = self.local_time(index);
+        let Some(replica) = self.replica_at(index) else { return };
+        let wait = replica.wake_at().since(node_time).max(Duration::from_millis(1));
+        let wake_at = self.now.after(wait);
         let now = self.now;
 
         let Some(node) = self.nodes.get_mut(index) else { return };
-        // A wake-up is already scheduled for that time or earlier.
-        if node.wakes.is_some_and(|planned| planned <= at && planned > now) {
+        let is_already_scheduled =
+            node.wakes.is_some_and(|planned| now < planned && planned <= wake_at);
+        if is_already_scheduled {
             return;
         }
-        node.wakes = Some(at);
+        node.wakes = Some(wake_at);
         let start = node.starts;
         self.schedule(wait, Happening::Wake { node: index, start });
     }
 
     /// Returns the time by a node's own clock.
-    pub(super) fn local(&self, index: usize) -> Timestamp {
+    pub(super) fn local_time(&self, index: usize) -> Timestamp {
         let skew = self.nodes.get(index).map_or(0, |node| node.skew);
         let millis = self.now.as_millis().saturating_add(self.ages);
         Timestamp::from_millis(millis.saturating_add_signed(skew))

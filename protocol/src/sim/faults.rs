@@ -101,67 +101,83 @@ impl Simulation {
     /// Draws the times and targets of all faults.
     pub(super) fn plan(&mut self) {
         let chaos = millis(self.faults.chaos);
+        self.plan_publications(chaos);
+        self.plan_crashes(chaos);
+        self.plan_network_faults(chaos);
+        self.plan_full_disks(chaos);
+        self.plan_clock_faults(chaos);
+
+        for node in self.faults.replicas - self.faults.dishonest()..self.faults.replicas {
+            self.schedule(Duration::from_secs(1), Happening::Lie { node });
+        }
+    }
+
+    fn plan_publications(&mut self, chaos: u64) {
+        // The first publications are followed by a sudden crash of their honest node.
         for number in 0..self.faults.publications {
             let is_sudden = number < self.faults.sudden_crashes;
             let node = self.index(if is_sudden { self.honest } else { self.nodes.len() });
-            let at = self.below(if is_sudden { chaos * 9 / 10 } else { chaos });
+            let start_millis = self.below(if is_sudden { chaos * 9 / 10 } else { chaos });
             let publish = Happening::Publish { node, then_crash: is_sudden };
-            self.schedule(Duration::from_millis(at), publish);
+            self.schedule_in_millis(start_millis, publish);
             if is_sudden {
-                let down = self.below(chaos / 10);
-                self.schedule(Duration::from_millis(at + down), Happening::Restart { node });
+                let downtime_millis = self.below(chaos / 10);
+                self.schedule_in_millis(
+                    start_millis + downtime_millis,
+                    Happening::Restart { node },
+                );
             }
         }
+    }
 
-        self.plan_crashes(chaos);
-
+    fn plan_network_faults(&mut self, chaos: u64) {
         for _ in 0..self.faults.partitions {
-            let at = self.below(chaos * 3 / 4);
+            let start_millis = self.below(chaos * 3 / 4);
             let side = (0..self.nodes.len()).map(|_| self.below(2) == 0).collect();
-            let length = self.below(chaos / 4);
-            self.schedule(Duration::from_millis(at), Happening::Split { side });
-            self.schedule(Duration::from_millis(at + length), Happening::Join);
+            let duration_millis = self.below(chaos / 4);
+            self.schedule_in_millis(start_millis, Happening::Split { side });
+            self.schedule_in_millis(start_millis + duration_millis, Happening::Join);
         }
 
         for _ in 0..self.faults.deafnesses {
-            let at = self.below(chaos * 3 / 4);
-            let length = self.below(chaos / 4);
+            let start_millis = self.below(chaos * 3 / 4);
+            let duration_millis = self.below(chaos / 4);
             let node = self.index(self.nodes.len());
             let other = self.index(self.nodes.len());
-            let deaf = |to_all: bool| Happening::Deaf { node, to: (!to_all).then_some(other) };
-            let to_all = self.below(2) == 0;
-            self.schedule(Duration::from_millis(at), deaf(to_all));
-            self.schedule(Duration::from_millis(at + length), Happening::Hear { node });
+            let is_deaf_to_all = self.below(2) == 0;
+            let to = if is_deaf_to_all { None } else { Some(other) };
+            self.schedule_in_millis(start_millis, Happening::Deaf { node, to });
+            self.schedule_in_millis(start_millis + duration_millis, Happening::Hear { node });
         }
+    }
 
+    fn plan_full_disks(&mut self, chaos: u64) {
         for _ in 0..self.faults.full_disks {
             let node = self.index(self.nodes.len());
-            let at = self.below(chaos * 3 / 4);
-            let length = self.below(chaos / 6);
+            let start_millis = self.below(chaos * 3 / 4);
+            let duration_millis = self.below(chaos / 6);
             // Vary which write fails first, so that it can be in the middle of an operation.
             let writes_left = u32::try_from(self.below(4)).unwrap_or(0);
             let full = Happening::Full { node, writes_left };
             let publish = || Happening::Publish { node, then_crash: false };
-            self.schedule(Duration::from_millis(at), full);
-            self.schedule(Duration::from_millis(at), publish());
-            self.schedule(Duration::from_millis(at + length), Happening::Freed { node });
-            self.schedule(Duration::from_millis(at + length + 30_000), publish());
+            self.schedule_in_millis(start_millis, full);
+            self.schedule_in_millis(start_millis, publish());
+            self.schedule_in_millis(start_millis + duration_millis, Happening::Freed { node });
+            self.schedule_in_millis(start_millis + duration_millis + 30_000, publish());
         }
+    }
 
+    fn plan_clock_faults(&mut self, chaos: u64) {
         for _ in 0..self.faults.clock_jumps {
             let node = self.index(self.nodes.len());
-            let at = self.below(chaos);
+            let start_millis = self.below(chaos);
             let by = self.below(millis(self.faults.skew_max));
-            self.schedule(Duration::from_millis(at), Happening::Jump { node, by });
+            self.schedule_in_millis(start_millis, Happening::Jump { node, by });
         }
 
         if self.below(1000) < self.faults.ages_per_mille {
-            let at = chaos / 4 + self.below(chaos / 2);
-            self.schedule(Duration::from_millis(at), Happening::Ages);
-        }
-
-        for node in self.faults.replicas - self.faults.dishonest()..self.faults.replicas {
-            self.schedule(Duration::from_secs(1), Happening::Lie { node });
+            let start_millis = chaos / 4 + self.below(chaos / 2);
+            self.schedule_in_millis(start_millis, Happening::Ages);
         }
     }
 
@@ -177,14 +193,17 @@ impl Simulation {
                 // A crash comes in the first nine tenths of the chaos phase, and the node is down
                 // for up to a fifth of the phase's length.
                 let node = self.index(self.nodes.len());
-                let at = self.below(chaos * 9 / 10);
-                let down = self.below(chaos / 5);
+                let start_millis = self.below(chaos * 9 / 10);
+                let downtime_millis = self.below(chaos / 5);
                 if loss == Loss::OldCopy {
-                    let copied = self.below(at.max(1));
-                    self.schedule(Duration::from_millis(copied), Happening::Copy { node });
+                    let copied = self.below(start_millis.max(1));
+                    self.schedule_in_millis(copied, Happening::Copy { node });
                 }
-                self.schedule(Duration::from_millis(at), Happening::Crash { node, loss });
-                self.schedule(Duration::from_millis(at + down), Happening::Restart { node });
+                self.schedule_in_millis(start_millis, Happening::Crash { node, loss });
+                self.schedule_in_millis(
+                    start_millis + downtime_millis,
+                    Happening::Restart { node },
+                );
             }
         }
     }

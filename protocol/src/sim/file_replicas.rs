@@ -180,8 +180,8 @@ impl Simulation {
             now: START,
             queue: BTreeMap::new(),
             serial: 0,
-            by_agency: nodes.iter().enumerate().map(|(at, node)| (node.agency, at)).collect(),
-            by_node: nodes.iter().enumerate().map(|(at, node)| (node.id, at)).collect(),
+            by_agency: nodes.iter().enumerate().map(|(index, node)| (node.agency, index)).collect(),
+            by_node: nodes.iter().enumerate().map(|(index, node)| (node.id, index)).collect(),
             nodes,
             contents: BTreeMap::new(),
             catalogue: Catalogue::default(),
@@ -235,18 +235,18 @@ impl Simulation {
     fn run_for(&mut self, millis: u64) -> Run {
         let end = self.after(millis);
         while let Some(next) = self.queue.first_entry().filter(|next| next.key().0 <= end) {
-            let ((at, _), happening) = next.remove_entry();
-            self.now = at;
-            self.happen(*happening)?;
+            let ((due_at, _), happening) = next.remove_entry();
+            self.now = due_at;
+            self.process(*happening)?;
             if self.serial > HAPPENINGS_MAX {
-                return Err(self.broken(Violation::Restless, "the events do not end".to_owned()));
+                return Err(self.failure(Violation::Restless, "the events do not end".to_owned()));
             }
         }
         self.now = end;
         Ok(())
     }
 
-    fn happen(&mut self, happening: Happening) -> Run {
+    fn process(&mut self, happening: Happening) -> Run {
         match happening {
             Happening::Wake { node } => self.wake(node),
             Happening::Question(audit) => self.receive_question(audit),
@@ -254,7 +254,7 @@ impl Simulation {
             Happening::Request(request) => self.receive_request(request),
             Happening::Response(request) => self.receive_response(&request),
             Happening::Resume { download } => self.resume(download),
-            Happening::News { node, news } => self.hear(node, news),
+            Happening::News { node, news } => self.receive_news(node, news),
             Happening::Closed { node, peer } => self.notice_closed(node, peer),
             Happening::Start { node } => self.start(node),
             Happening::Stop { node } => {
@@ -313,7 +313,7 @@ impl Simulation {
         self.trace.line(self.now, || format!("node {node} {}", line()));
     }
 
-    fn broken(&self, violation: Violation, what: String) -> Failure {
+    fn failure(&self, violation: Violation, what: String) -> Failure {
         Failure { seed: self.seed, violation, what }
     }
 }

@@ -153,13 +153,14 @@ impl Simulation {
     /// Records a peer as a witness, if its response reports a waiting publisher's catalogue.
     pub(super) fn note_answer_sent(&mut self, from: usize, to: usize, id: u64, answer: &Response) {
         let Response::Heads(heads) = answer else { return };
-        if !self.is_honest(from) || !self.watches.get(&to).is_some_and(|watch| watch.is_gate_closed)
-        {
+        let is_waiting = self.watches.get(&to).is_some_and(|watch| watch.is_gate_closed);
+        if !self.is_honest(from) || !is_waiting {
             return;
         }
         let Some(head) = self.served_head(from, to).cloned() else { return };
 
-        if heads.iter().any(|shown| shown.head == head.bytes())
+        let reports_served_head = heads.iter().any(|shown| shown.head == head.bytes());
+        if reports_served_head
             && let Some(watch) = self.watches.get_mut(&to)
             && head.position() >= watch.published
         {
@@ -176,7 +177,8 @@ impl Simulation {
     /// Records that a response has arrived, unless the publisher has stopped waiting for it.
     pub(super) fn note_answer_received(&mut self, to: usize, id: u64) {
         let Some(watch) = self.watches.get_mut(&to) else { return };
-        if self.nodes.get(to).and_then(Node::replica).is_some_and(|it| it.awaits_response(id)) {
+        let replica = self.nodes.get(to).and_then(Node::replica);
+        if replica.is_some_and(|replica| replica.awaits_response(id)) {
             for witness in &mut watch.witnesses {
                 witness.in_flight.take_if(|asked| *asked == id);
             }
@@ -219,11 +221,11 @@ impl Simulation {
     /// Returns the head under which a peer serves a publisher's catalogue.
     fn served_head(&self, peer: usize, publisher: usize) -> Option<&Head> {
         let agency = self.nodes.get(publisher)?.agency.id();
-        let replica = self.nodes.get(peer)?.replica()?;
+        let replica = self.replica_at(peer)?;
         if replica.federation().admittance(&agency) != Admittance::Full {
             return None;
         }
-        let held = replica.catalogues().find(|catalogue| catalogue.id() == agency)?;
+        let held = replica.catalogue(&agency)?;
         held.head.as_ref().filter(|head| held.fulfils(head))
     }
 
@@ -257,17 +259,20 @@ impl Simulation {
     /// Checks that every replica serves what was acknowledged to each publisher, as far as it is
     /// guaranteed.
     pub(super) fn check_offers(&self) -> Run {
-        for (number, publisher) in self.nodes.iter().take(self.honest).enumerate() {
+        for (publisher_index, publisher) in self.nodes.iter().take(self.honest).enumerate() {
             for (index, node) in self.nodes.iter().take(self.honest).enumerate() {
-                let held = by_entity(node.disk(), &publisher.agency.id());
+                let held_records = by_entity(node.disk(), &publisher.agency.id());
                 let is_kept = |(entity, offer): (&EntityId, &Offer)| {
-                    offer.is_at_least(offer.guaranteed, held.get(entity))
+                    offer.is_at_least(offer.guaranteed, held_records.get(entity))
                 };
-                let is_known = held.keys().all(|entity| publisher.offers.contains_key(entity));
+                let are_all_from_publisher =
+                    held_records.keys().all(|entity| publisher.offers.contains_key(entity));
 
-                if !is_known || !publisher.offers.iter().all(is_kept) {
-                    let what = format!("{index} does not offer what was acknowledged to {number}");
-                    return Err(self.broken(Violation::Omission, &what));
+                if !are_all_from_publisher || !publisher.offers.iter().all(is_kept) {
+                    let what = format!(
+                        "{index} does not offer what was acknowledged to {publisher_index}"
+                    );
+                    return Err(self.failure(Violation::Omission, &what));
                 }
             }
         }

@@ -45,10 +45,10 @@ impl Simulation {
         };
         let mut run = Self::new(seed, faults);
 
-        let dishonest = if agencies > 500 { 3 } else { 2 };
+        let dishonest_hubs = if agencies > 500 { 3 } else { 2 };
         // The honest nodes have the lowest numbers, so this gives two honest hubs for each liar.
         let hubs: Vec<usize> =
-            (0..2 * dishonest).chain(run.honest..run.honest + dishonest).collect();
+            (0..2 * dishonest_hubs).chain(run.honest..run.honest + dishonest_hubs).collect();
         let leaves = (0..run.nodes.len()).filter(|index| !hubs.contains(index));
         let choice = |index| {
             HubChoice::new(&[&seed.to_be_bytes()[..], run.node_id(index).as_bytes()].concat())
@@ -57,8 +57,8 @@ impl Simulation {
         run.hubs = Some(Hubs { hubs, leaves });
 
         for node in 0..run.nodes.len() {
-            let at = Duration::from_millis(run.below(millis(run.faults.chaos)));
-            run.schedule(at, Happening::Publish { node, then_crash: false });
+            let publish_after = Duration::from_millis(run.below(millis(run.faults.chaos)));
+            run.schedule(publish_after, Happening::Publish { node, then_crash: false });
         }
         run
     }
@@ -71,14 +71,14 @@ impl Simulation {
     /// The first violated invariant.
     #[doc(hidden)]
     pub fn run_with_hubs(&mut self, rotations_max: usize) -> Result<(usize, usize), Failure> {
-        self.link_hubs(false)?;
+        self.link_hubs()?;
         (0..self.nodes.len()).try_for_each(|node| self.start(node))?;
         self.run_until(self.now.after(self.faults.chaos), None)?;
         self.heal()?;
         self.run_until(self.now.after(self.faults.healing), None)?;
 
         let has_honest_hub =
-            |index: &usize| self.linked(*index).iter().any(|it| self.is_honest(*it));
+            |index: &usize| self.linked(*index).iter().any(|hub| self.is_honest(*hub));
         let served: Vec<usize> = (0..self.honest).filter(has_honest_hub).collect();
         // A hub with many leaves gets some records late, by when those leaves have backed off.
         for _ in 1..self.nodes.len().div_ceil(AGENCIES_PER_HEALING) {
@@ -91,7 +91,8 @@ impl Simulation {
         let mut rotations = 0;
         while rotations < rotations_max && self.common_root().is_none() {
             // Nothing happens in the rest of a rotation's period, so it is skipped.
-            self.link_hubs(true)?;
+            self.rotate_hubs();
+            self.link_hubs()?;
             self.run_until(self.now.after(self.faults.healing), None)?;
             rotations += 1;
         }
@@ -101,42 +102,56 @@ impl Simulation {
         Ok((self.honest - served.len(), rotations))
     }
 
-    fn link_hubs(&mut self, rotates: bool) -> Run {
+    fn link_hubs(&mut self) -> Run {
+        let hub_indices = self.hub_indices();
+        let available: Vec<NodeId> = hub_indices.keys().copied().collect();
         let Some(Hubs { hubs, leaves }) = &mut self.hubs else { return Ok(()) };
-        let ids: BTreeMap<NodeId, usize> =
-            hubs.iter().filter_map(|hub| Some((self.nodes.get(*hub)?.id, *hub))).collect();
-        let available: Vec<NodeId> = ids.keys().copied().collect();
 
-        let mut links: Vec<_> = hubs.iter().flat_map(|a| hubs.iter().map(|b| (*a, *b))).collect();
-        links.retain(|(a, b)| a < b);
+        // The hubs form a full mesh.
+        let mut links = Vec::new();
+        for hub in hubs.iter().copied() {
+            links.extend(hubs.iter().filter(|other| hub < **other).map(|other| (hub, *other)));
+        }
         for (leaf, choice) in leaves {
-            if rotates {
-                choice.rotate(&available);
+            for hub in choice.choose(&available) {
+                links.extend(hub_indices.get(&hub).map(|hub_index| (*leaf, *hub_index)));
             }
-            let chosen = choice.choose(&available);
-            links.extend(chosen.iter().filter_map(|hub| Some((*leaf, *ids.get(hub)?))));
         }
         self.relink(&links)
+    }
+
+    /// Makes every leaf choose another hub, which takes effect when the links are next made.
+    fn rotate_hubs(&mut self) {
+        let available: Vec<NodeId> = self.hub_indices().into_keys().collect();
+        for choice in self.hubs.iter_mut().flat_map(|hubs| hubs.leaves.values_mut()) {
+            choice.rotate(&available);
+        }
+    }
+
+    fn hub_indices(&self) -> BTreeMap<NodeId, usize> {
+        let indices = self.hubs.iter().flat_map(|hubs| &hubs.hubs);
+        indices.map(|index| (self.node_id(*index), *index)).collect()
     }
 
     /// Fails unless these nodes hold the same heads of each other's agencies.
     fn check_served(&self, served: &[usize]) -> Run {
         let nodes = || served.iter().filter_map(|index| self.nodes.get(*index));
-        let heads = |node: &Node| -> BTreeMap<AgencyId, HeadId> {
+        let heads_held_by = |node: &Node| -> BTreeMap<AgencyId, HeadId> {
             let held = node.replica().into_iter().flat_map(Replica::catalogues);
             held.filter_map(|catalogue| Some((catalogue.id(), catalogue.head.as_ref()?.id())))
                 .collect()
         };
 
-        let signed: Vec<_> =
-            nodes().filter_map(|node| heads(node).remove_entry(&node.agency.id())).collect();
-        for (index, held) in served.iter().zip(nodes().map(heads)) {
-            if let Some((agency, _)) =
-                signed.iter().find(|(agency, head)| held.get(agency) != Some(head))
-            {
+        let own_heads: Vec<_> = nodes()
+            .filter_map(|node| heads_held_by(node).remove_entry(&node.agency.id()))
+            .collect();
+
+        for (index, held) in served.iter().zip(nodes().map(heads_held_by)) {
+            let missing = own_heads.iter().find(|(agency, head)| held.get(agency) != Some(head));
+            if let Some((agency, _)) = missing {
                 let what =
                     format!("{index} has an honest hub, but lacks the head of {}", agency.short());
-                return Err(self.broken(Violation::Diverged, &what));
+                return Err(self.failure(Violation::Diverged, &what));
             }
         }
         Ok(())
@@ -148,13 +163,13 @@ impl Simulation {
 
     /// Lets a leaf prefer a hub that has delivered an overdue head, as the real driver does.
     pub(super) fn note_delivery(&mut self, index: usize, agency: AgencyId, peer: NodeId) {
-        let now = self.local(index);
-        if !self.chaotic
-            && let Some(hubs) = &mut self.hubs
-            && let Some(choice) = hubs.leaves.get_mut(&index)
-            && let Some(replica) = self.nodes.get(index).and_then(|node| node.replica())
-            && replica.head_age(&agency, now).is_some_and(|age| age >= OVERDUE_AFTER)
-        {
+        let now = self.local_time(index);
+        let head_age = self.replica_at(index).and_then(|replica| replica.head_age(&agency, now));
+        let is_overdue = head_age.is_some_and(|age| age >= OVERDUE_AFTER);
+        if self.chaotic || !is_overdue {
+            return;
+        }
+        if let Some(choice) = self.hubs.as_mut().and_then(|hubs| hubs.leaves.get_mut(&index)) {
             choice.prefer(peer);
         }
     }

@@ -82,6 +82,9 @@ const SPONTANEOUS: &[Lie] = &[
 /// and small enough to run thousands of seeds.
 const FLOOD: usize = 12;
 
+/// The kind of a lie among the events of a trace.
+const LIE_IN_TRACE: u8 = 4;
+
 impl Liars {
     pub(super) fn new(seed: u64, federation: FederationId) -> Self {
         // Use a separate generator, so that lies do not affect other random choices.
@@ -145,10 +148,8 @@ impl Simulation {
     ) -> Option<(Vec<u8>, Duration)> {
         if self.is_withholding_hub(from) {
             let is_status = matches!(question, Request::Status { .. });
-            return Some((
-                if is_status { Response::Same } else { Response::NotReady }.encode(),
-                Duration::ZERO,
-            ));
+            let evasion = if is_status { Response::Same } else { Response::NotReady };
+            return Some((evasion.encode(), Duration::ZERO));
         }
 
         let truth = (response.encode(), Duration::ZERO);
@@ -171,7 +172,7 @@ impl Simulation {
             return match tampered {
                 TamperedResponse::Response(response) => Some((response.encode(), Duration::ZERO)),
                 TamperedResponse::Bytes(bytes) => Some((bytes, Duration::ZERO)),
-                TamperedResponse::Late(late) => Some((truth.0, late)),
+                TamperedResponse::Late(delay) => Some((response.encode(), delay)),
                 TamperedResponse::Never => None,
             };
         }
@@ -182,7 +183,7 @@ impl Simulation {
     pub(super) fn lie(&mut self, index: usize) -> Run {
         let pace = if self.hubs.is_some() { 30 } else { 1 };
         let wait = pace * (1000 + self.liars.chance.rand_range(0..3000));
-        self.schedule(Duration::from_millis(wait), Happening::Lie { node: index });
+        self.schedule_in_millis(wait, Happening::Lie { node: index });
         self.restart_with_new_id(index)?;
 
         if self.uses_stolen_key()
@@ -191,26 +192,35 @@ impl Simulation {
             self.send_lie(index, Lie::StolenKey, &[Message::Gossip { bytes: bytes.into() }]);
         }
 
-        let Some(node) = self.nodes.get(index).filter(|node| node.is_up()) else { return Ok(()) };
-        let able: Vec<Lie> =
+        if let Some((lie, messages)) = self.invent_lie(index) {
+            self.send_lie(index, lie, &messages);
+        }
+        Ok(())
+    }
+
+    /// Picks one of a running node's spontaneous lies and a victim, and returns the lie's messages.
+    fn invent_lie(&mut self, index: usize) -> Option<(Lie, Vec<Message>)> {
+        let node = self.nodes.get(index).filter(|node| node.is_up())?;
+        let spontaneous: Vec<Lie> =
             node.lies.iter().filter(|lie| SPONTANEOUS.contains(lie)).copied().collect();
-        let Some(lie) = self.liars.pick(&able) else { return Ok(()) };
-        let Some(victim) = self.nodes.get(below(&mut self.liars.chance, self.honest)) else {
-            return Ok(());
-        };
+        let lie = self.liars.pick(&spontaneous)?;
+        let victim = self.nodes.get(below(&mut self.liars.chance, self.honest))?;
 
         // Dishonest agencies sign nothing new during healing, so that convergence on their
         // catalogues can be checked.
+        let signs_new_head = matches!(lie, Lie::Equivocate | Lie::FastForward);
+        if signs_new_head && !self.chaotic {
+            return None;
+        }
+
         let Liars { chance, loot, federation } = &mut self.liars;
         let forger = Forger { node, victim, federation, now: self.now, ages: self.ages };
-        let start = node.starts;
         let announcement = |bytes: Vec<u8>| Message::Gossip { bytes: bytes.into() };
-        let request =
-            |bytes: Vec<u8>| Message::Request { start, id: u64::MAX, bytes: bytes.into() };
-        let is_signing = matches!(lie, Lie::Equivocate | Lie::FastForward);
-        if is_signing && !self.chaotic {
-            return Ok(());
-        }
+        let request = |bytes: Vec<u8>| Message::Request {
+            start: node.starts,
+            id: u64::MAX,
+            bytes: bytes.into(),
+        };
 
         let messages: Vec<Message> = match lie {
             Lie::FloodRequests => {
@@ -232,11 +242,9 @@ impl Simulation {
             Lie::Forge => forger.forge(chance, loot).map(announcement).into_iter().collect(),
             Lie::Garbage => vec![announcement(noise(chance, 300)), request(noise(chance, 60))],
             Lie::Oversize => vec![announcement(vec![0x83; 20_000]), request(forger.too_many())],
-            _ => return Ok(()),
+            _ => return None,
         };
-
-        self.send_lie(index, lie, &messages);
-        Ok(())
+        Some((lie, messages))
     }
 
     /// Sends each message to some neighbours.
@@ -263,7 +271,7 @@ impl Simulation {
         }
 
         let federation = self.federation;
-        let now = self.local(index);
+        let now = self.local_time(index);
         let Some(signer) = self.nodes.get(index).map(|node| node.signer.clone()) else {
             return Ok(());
         };
@@ -284,10 +292,10 @@ impl Simulation {
         if !node.lies.contains(&Lie::NewName) || !node.is_up() {
             return Ok(());
         }
-        let honest: Vec<usize> =
+        let honest_neighbours: Vec<usize> =
             self.linked(index).into_iter().filter(|other| self.is_honest(*other)).collect();
-        let is_heard = |other: &usize| self.are_linked(index, *other) || !self.is_up(*other);
-        if honest.is_empty() || honest.iter().any(is_heard) {
+        let has_banned_it = |other: &usize| self.is_up(*other) && !self.are_linked(index, *other);
+        if honest_neighbours.is_empty() || !honest_neighbours.iter().all(has_banned_it) {
             return Ok(());
         }
 
@@ -303,12 +311,8 @@ impl Simulation {
 
     fn count_lie(&mut self, from: usize, to: usize, lie: Lie) {
         self.tally.lie(lie);
-        self.trace.happened(
-            self.now,
-            4,
-            [from, to, 0].map(|n| n as u64),
-            lie.to_string().as_bytes(),
-        );
+        let numbers = [from as u64, to as u64, 0];
+        self.trace.happened(self.now, LIE_IN_TRACE, numbers, lie.to_string().as_bytes());
         self.note(|| format!("{from}: LIE to {to}: {lie}"));
     }
 }
@@ -333,7 +337,7 @@ fn filter_own_agency(node: &Node, input: Input) -> Option<Input> {
             Some(Input::Answered { id, response: Response::Heads(heads) })
         }
         Input::Answered { id, response: Response::Summaries(mut summaries) } => {
-            summaries.retain(|summary| summary.0 != own);
+            summaries.retain(|crate::wire::Summary(agency, ..)| *agency != own);
             Some(Input::Answered { id, response: Response::Summaries(summaries) })
         }
         other => Some(other),

@@ -110,7 +110,13 @@ impl Simulation {
     }
 
     /// Sends a message with an extra delay, subject to the network's current faults.
-    pub(super) fn send_late(&mut self, from: usize, to: usize, message: &Message, late: Duration) {
+    pub(super) fn send_late(
+        &mut self,
+        from: usize,
+        to: usize,
+        message: &Message,
+        extra_delay: Duration,
+    ) {
         self.messages += 1;
         self.bytes += u64::try_from(message.bytes().len()).unwrap_or(0);
 
@@ -141,7 +147,7 @@ impl Simulation {
             }
             let message = message.clone();
             let delivery = Happening::Delivery { from, to, number, message };
-            self.schedule(Duration::from_millis(latency).saturating_add(late), delivery);
+            self.schedule(Duration::from_millis(latency).saturating_add(extra_delay), delivery);
         }
     }
 
@@ -169,14 +175,14 @@ impl Simulation {
         before: &BTreeSet<(usize, usize)>,
         after: &BTreeSet<(usize, usize)>,
     ) -> Run {
-        for (a, b) in before.symmetric_difference(after).copied().collect::<Vec<_>>() {
-            let opened = after.contains(&(a, b));
-            for (here, there) in [(a, b), (b, a)] {
-                let peer = self.node_id(there);
-                if opened && self.are_linked(a, b) {
-                    self.handle_input(here, Input::Connected(peer))?;
-                } else if !opened {
-                    self.handle_input(here, Input::Disconnected(peer))?;
+        for (one, other) in before.symmetric_difference(after).copied().collect::<Vec<_>>() {
+            let is_opened = after.contains(&(one, other));
+            for (node, peer_index) in [(one, other), (other, one)] {
+                let peer = self.node_id(peer_index);
+                if is_opened && self.are_linked(one, other) {
+                    self.handle_input(node, Input::Connected(peer))?;
+                } else if !is_opened {
+                    self.handle_input(node, Input::Disconnected(peer))?;
                 }
             }
         }

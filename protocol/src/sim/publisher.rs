@@ -4,7 +4,7 @@
 use core::time::Duration;
 use std::collections::BTreeMap;
 
-use super::node::{Loss, State, complete_at, records_of};
+use super::node::{Loss, Node, State, complete_at, records_of};
 use super::tally::Fault;
 use super::{Run, Simulation};
 use crate::federation::Admittance;
@@ -14,6 +14,27 @@ use crate::replica::PublishError;
 
 /// How long into healing an operator waits before accepting the risk of missing answers.
 const OPERATOR_WAIT: Duration = Duration::from_secs(30);
+
+/// Records what a node has tried to publish. `published_at` is `None` if its store failed, in which
+/// case the statements may or may not last.
+fn note_offers(node: &mut Node, statements: Vec<Statement>, published_at: Option<Position>) {
+    let agency = node.agency.id();
+    let position = published_at.unwrap_or(node.published);
+    // Of several statements about one entity, the last wins.
+    let last_by_entity: BTreeMap<EntityId, Statement> =
+        statements.into_iter().map(|statement| (statement.entity(&agency), statement)).collect();
+
+    for (entity, statement) in last_by_entity {
+        // Withdrawing a forgotten entity signs nothing, so a peer may still bring it back.
+        let is_stored =
+            || records_of(node.disk(), &agency).iter().any(|record| record.entity() == entity);
+        let is_withdrawal = statement.kind == RecordKind::Withdrawal;
+        let is_forgotten = node.comeback.is_forgetful && is_withdrawal && !is_stored();
+
+        let is_acknowledged = published_at.is_some() && !is_forgotten;
+        node.offers.entry(entity).or_default().state(position, statement, is_acknowledged);
+    }
+}
 
 impl Simulation {
     /// Publishes random statements at a node. With `then_crash`, the node crashes before it sends
@@ -46,30 +67,15 @@ impl Simulation {
 
     /// Publishes statements, and returns whether they were acknowledged.
     pub(super) fn publish_these(&mut self, index: usize, statements: Vec<Statement>) -> Run<bool> {
-        let now = self.local(index);
+        let now = self.local_time(index);
         let Some(node) = self.nodes.get_mut(index) else { return Ok(false) };
         let State::Up(replica) = &mut node.state else { return Ok(false) };
 
         let result = replica.publish(statements.clone(), now);
         let is_store_failure = matches!(result, Err(PublishError::Store(_)));
         if result.is_ok() || is_store_failure {
-            let agency = node.agency.id();
-            let position = result.as_ref().map_or(node.published, |(done, _)| done.position);
-            // Of several statements about one entity, the last wins.
-            let last: BTreeMap<EntityId, Statement> = statements
-                .into_iter()
-                .map(|statement| (statement.entity(&agency), statement))
-                .collect();
-            for (entity, statement) in last {
-                // Withdrawing a forgotten entity signs nothing, so a peer may still bring it back.
-                let is_forgotten = node.comeback.is_forgetful
-                    && statement.kind == RecordKind::Withdrawal
-                    && !records_of(node.disk(), &agency)
-                        .iter()
-                        .any(|record| record.entity() == entity);
-                let is_acknowledged = result.is_ok() && !is_forgotten;
-                node.offers.entry(entity).or_default().state(position, statement, is_acknowledged);
-            }
+            let published_at = result.as_ref().ok().map(|(published, _)| published.position);
+            note_offers(node, statements, published_at);
         }
 
         match result {
@@ -86,7 +92,7 @@ impl Simulation {
                     self.crash(index, Loss::Unflushed)?;
                     return Ok(true);
                 }
-                self.carry_out(index, outputs)?;
+                self.perform_outputs(index, outputs)?;
                 self.check_step(index)?;
                 Ok(true)
             }
@@ -134,30 +140,30 @@ impl Simulation {
         }
         let Some(node) = self.nodes.get(index) else { return };
         let agency = node.agency.id();
-        let own = complete_at(&node.disk().flushed(), &agency);
+        let own_position = complete_at(&node.disk().flushed(), &agency);
 
-        let reach: Vec<usize> = self
-            .neighbours(index)
-            .into_iter()
-            .filter(|other| self.is_honest(*other))
-            .filter(|other| self.network.hears(index, *other) && self.network.hears(*other, index))
-            .collect();
+        let hear_each_other =
+            |other: usize| self.network.hears(index, other) && self.network.hears(other, index);
+        let mut peers_in_reach = self.neighbours(index);
+        peers_in_reach.retain(|other| self.is_honest(*other) && hear_each_other(*other));
 
-        let held_by = |other: usize| {
-            let replica = self.nodes.get(other).and_then(super::node::Node::replica)?;
-            let mut catalogues = replica.catalogues();
-            let catalogue = catalogues.find(|catalogue| catalogue.id() == agency)?;
-            Some(catalogue.head.as_ref()?.position())
-        };
-        let held = reach.iter().filter_map(|other| Some((*other, held_by(*other)?)));
-        let knew = held.filter(|(_, held)| Some(*held) > own).collect();
+        // The peers that hold a later head than the node itself could correct it.
+        let mut knew = BTreeMap::new();
+        for peer in &peers_in_reach {
+            let catalogue = self.replica_at(*peer).and_then(|replica| replica.catalogue(&agency));
+            if let Some(head) = catalogue.and_then(|catalogue| catalogue.head.as_ref())
+                && Some(head.position()) > own_position
+            {
+                knew.insert(*peer, head.position());
+            }
+        }
 
         if let Some(node) = self.nodes.get_mut(index) {
             node.comeback.is_forgetful = true;
             node.comeback.knew = knew;
             node.comeback.answered.clear();
         }
-        self.note_lost_copy(index, reach.into_iter().chain([index]).collect());
+        self.note_lost_copy(index, peers_in_reach.into_iter().chain([index]).collect());
     }
 
     /// Records what an honest peer's heads can tell a restarted node about its own catalogue.
@@ -171,14 +177,15 @@ impl Simulation {
         if !matches!(admittance, Admittance::Full | Admittance::Pinned(_)) {
             return;
         }
-        let Some(held) = replica.catalogues().find(|catalogue| catalogue.id() == agency) else {
+        let Some(catalogue) = replica.catalogue(&agency) else {
             return;
         };
-        let Some(head) = &held.head else { return };
+        let Some(head) = &catalogue.head else { return };
         let position = head.position();
 
         let Some(comeback) = self.nodes.get_mut(to).map(|node| &mut node.comeback) else { return };
-        if comeback.knew.get(&from).is_some_and(|knew| *knew <= position) {
+        let still_knows_as_much = comeback.knew.get(&from).is_some_and(|knew| *knew <= position);
+        if still_knows_as_much {
             comeback.answered.insert(from);
         }
     }
@@ -231,7 +238,7 @@ impl Simulation {
                     continue;
                 }
             }
-            return Err(self.broken(
+            return Err(self.failure(
                 super::Violation::Stuck,
                 &format!("{index} cannot publish after healing"),
             ));

@@ -156,7 +156,7 @@ pub const fn at(seq: u64) -> Position {
 /// Recomputes the digest of an agency's stored records.
 pub fn digest_of<S: Store>(store: &S, agency: &AgencyId) -> Digest {
     let mut set = crate::set_digest::SetDigest::empty();
-    for record in all(store, agency) {
+    for record in all_records(store, agency) {
         set.add(&record.id());
     }
     set.digest()
@@ -165,11 +165,11 @@ pub fn digest_of<S: Store>(store: &S, agency: &AgencyId) -> Digest {
 const ONE: &str = "https://data.example.se/luftkvalitet";
 const OTHER: &str = "https://data.example.se/badvatten";
 
-fn all<S: Store>(store: &S, agency: &AgencyId) -> Vec<Record> {
-    must(store.records_after(agency, Position::START, usize::MAX))
+fn all_records<S: Store>(store: &S, agency: &AgencyId) -> Vec<Record> {
+    expect_ok(store.records_after(agency, Position::START, usize::MAX))
 }
 
-fn must<T, E: core::error::Error>(result: Result<T, E>) -> T {
+fn expect_ok<T, E: core::error::Error>(result: Result<T, E>) -> T {
     result.unwrap_or_else(|error| panic!("the store failed: {error}"))
 }
 
@@ -183,20 +183,20 @@ fn commit<S: Store>(
 ) -> Catalogue {
     let batch = publisher.batch(catalogue, remove, put);
     let after = batch.catalogue.clone();
-    must(store.commit(batch));
+    expect_ok(store.commit(batch));
     after
 }
 
 fn an_empty_store_knows_nothing<S: Store>(store: &S) {
     let publisher = Publisher::numbered(1);
     let id = publisher.id();
-    assert_eq!(must(store.catalogues()), [], "an empty store has catalogues");
-    assert_eq!(must(store.position(&id, &publisher.entity(ONE))), None);
-    assert_eq!(must(store.record(&id, at(1))), None);
-    assert_eq!(all(store, &id), []);
-    assert_eq!(must(store.positions(&id)), []);
-    assert_eq!(must(store.withdrawals_through(&id, u64::MAX)), []);
-    assert_eq!(must(store.high_water()), HighWater::default());
+    assert_eq!(expect_ok(store.catalogues()), [], "an empty store has catalogues");
+    assert_eq!(expect_ok(store.position(&id, &publisher.entity(ONE))), None);
+    assert_eq!(expect_ok(store.record(&id, at(1))), None);
+    assert_eq!(all_records(store, &id), []);
+    assert_eq!(expect_ok(store.positions(&id)), []);
+    assert_eq!(expect_ok(store.withdrawals_through(&id, u64::MAX)), []);
+    assert_eq!(expect_ok(store.high_water()), HighWater::default());
 }
 
 fn a_batch_is_applied_atomically<S: Store>(store: &mut S) {
@@ -206,16 +206,16 @@ fn a_batch_is_applied_atomically<S: Store>(store: &mut S) {
     let second = publisher.dataset(at(2), OTHER, "Badvatten");
     let empty = Catalogue::new(publisher.agency.clone());
     let held = commit(store, &publisher, &empty, &[], &[first.clone(), second.clone()]);
-    assert_eq!(must(store.catalogues()), core::slice::from_ref(&held));
-    assert_eq!(all(store, &id), [first.clone(), second.clone()]);
+    assert_eq!(expect_ok(store.catalogues()), core::slice::from_ref(&held));
+    assert_eq!(all_records(store, &id), [first.clone(), second.clone()]);
 
     // A batch that both removes and adds records applies all of its changes.
     let newer = publisher.dataset(at(3), ONE, "Luftkvalitet i Norrvik");
     let gone = publisher.withdrawal(at(4), OTHER);
     let put = [newer.clone(), gone.clone()];
     let held = commit(store, &publisher, &held, &[first, second], &put);
-    assert_eq!(all(store, &id), put);
-    assert_eq!(must(store.catalogues()), core::slice::from_ref(&held));
+    assert_eq!(all_records(store, &id), put);
+    assert_eq!(expect_ok(store.catalogues()), core::slice::from_ref(&held));
     assert_eq!(held.set.digest(), digest_of(store, &id), "the digest is not that of the records");
     assert_eq!((held.live_count, held.withdrawal_count), (1, 1));
 }
@@ -227,20 +227,20 @@ fn the_newest_record_is_the_last_put<S: Store>(store: &mut S) {
     let first = publisher.dataset(at(1), ONE, "Luftkvalitet");
     let empty = Catalogue::new(publisher.agency.clone());
     let held = commit(store, &publisher, &empty, &[], core::slice::from_ref(&first));
-    assert_eq!(must(store.position(&id, &entity)), Some(at(1)));
-    assert_eq!(must(store.record(&id, at(1))), Some(first));
+    assert_eq!(expect_ok(store.position(&id, &entity)), Some(at(1)));
+    assert_eq!(expect_ok(store.record(&id, at(1))), Some(first));
 
     let second = publisher.dataset(at(5), ONE, "Luftkvalitet, ny mätplats");
     let third = publisher.withdrawal(at(6), ONE);
     let held = commit(store, &publisher, &held, &[], &[second, third.clone()]);
-    assert_eq!(must(store.position(&id, &entity)), Some(at(6)), "a withdrawal is newest too");
+    assert_eq!(expect_ok(store.position(&id, &entity)), Some(at(6)), "a withdrawal is newest too");
 
     // A new epoch is newer than every position of the old one.
     let recovered = Position { epoch: 1, seq: 2 };
     let fourth = publisher.dataset(recovered, ONE, "Luftkvalitet");
     commit(store, &publisher, &held, core::slice::from_ref(&third), &[fourth]);
-    assert_eq!(must(store.position(&id, &entity)), Some(recovered));
-    assert_eq!(must(store.positions(&id)), [at(1), at(5), recovered]);
+    assert_eq!(expect_ok(store.position(&id, &entity)), Some(recovered));
+    assert_eq!(expect_ok(store.positions(&id)), [at(1), at(5), recovered]);
 }
 
 fn an_entity_is_removed_only_with_its_newest_record<S: Store>(store: &mut S) {
@@ -254,12 +254,20 @@ fn an_entity_is_removed_only_with_its_newest_record<S: Store>(store: &mut S) {
 
     // Removing the older record leaves the entity at the newer one.
     let held = commit(store, &publisher, &held, core::slice::from_ref(&old), &[]);
-    assert_eq!(must(store.position(&id, &entity)), Some(at(2)), "an old record took its entity");
-    assert_eq!(must(store.record(&id, at(1))), None);
+    assert_eq!(
+        expect_ok(store.position(&id, &entity)),
+        Some(at(2)),
+        "an old record took its entity"
+    );
+    assert_eq!(expect_ok(store.record(&id, at(1))), None);
 
     commit(store, &publisher, &held, core::slice::from_ref(&new), &[]);
-    assert_eq!(must(store.position(&id, &entity)), None, "an entity outlived its newest record");
-    assert_eq!(must(store.positions(&id)), []);
+    assert_eq!(
+        expect_ok(store.position(&id, &entity)),
+        None,
+        "an entity outlived its newest record"
+    );
+    assert_eq!(expect_ok(store.positions(&id)), []);
 }
 
 fn removing_an_absent_record_changes_nothing<S: Store>(store: &mut S) {
@@ -267,12 +275,12 @@ fn removing_an_absent_record_changes_nothing<S: Store>(store: &mut S) {
     let record = publisher.dataset(at(1), ONE, "Luftkvalitet");
     let empty = Catalogue::new(publisher.agency.clone());
     let held = commit(store, &publisher, &empty, &[], core::slice::from_ref(&record));
-    must(store.commit(Batch {
+    expect_ok(store.commit(Batch {
         remove: vec![at(9), Position { epoch: 3, seq: 1 }],
         ..Batch::of(held.clone(), Timestamp::from_millis(5))
     }));
-    assert_eq!(must(store.catalogues()), [held]);
-    assert_eq!(all(store, &publisher.id()), [record]);
+    assert_eq!(expect_ok(store.catalogues()), [held]);
+    assert_eq!(all_records(store, &publisher.id()), [record]);
 }
 
 fn pages_follow_the_order_of_positions<S: Store>(store: &mut S) {
@@ -291,15 +299,15 @@ fn pages_follow_the_order_of_positions<S: Store>(store: &mut S) {
     let empty = Catalogue::new(publisher.agency.clone());
     commit(store, &publisher, &empty, &[], &shuffled);
 
-    assert_eq!(must(store.positions(&id)), positions);
-    assert_eq!(all(store, &id), records);
+    assert_eq!(expect_ok(store.positions(&id)), positions);
+    assert_eq!(all_records(store, &id), records);
     for (index, position) in positions.iter().enumerate() {
-        let rest = must(store.records_after(&id, *position, usize::MAX));
+        let rest = expect_ok(store.records_after(&id, *position, usize::MAX));
         let expected: Vec<Record> = records.iter().skip(index + 1).cloned().collect();
         assert_eq!(rest, expected, "the page after {position:?}");
     }
     let last = Position { epoch: u32::MAX, seq: u64::MAX };
-    assert_eq!(must(store.records_after(&id, last, usize::MAX)), []);
+    assert_eq!(expect_ok(store.records_after(&id, last, usize::MAX)), []);
 }
 
 fn a_page_is_bounded_in_bytes_and_never_empty<S: Store>(store: &mut S) {
@@ -310,13 +318,15 @@ fn a_page_is_bounded_in_bytes_and_never_empty<S: Store>(store: &mut S) {
         .collect();
     let empty = Catalogue::new(publisher.agency.clone());
     commit(store, &publisher, &empty, &[], &records);
-    let page = |bytes_max| must(store.records_after(&id, Position::START, bytes_max)).len();
-    let length = |count: usize| records.iter().take(count).map(|r| r.bytes().len()).sum::<usize>();
-    assert_eq!(page(0), 1, "a page without a record would be asked for for ever");
-    assert_eq!(page(length(1)), 1);
-    assert_eq!(page(length(3)), 3, "a page may be exactly full");
-    assert_eq!(page(length(3) - 1), 2);
-    assert_eq!(page(length(9)), 9);
+    let page_length =
+        |bytes_max| expect_ok(store.records_after(&id, Position::START, bytes_max)).len();
+    let bytes_of_first =
+        |count: usize| records.iter().take(count).map(|record| record.bytes().len()).sum::<usize>();
+    assert_eq!(page_length(0), 1, "a page without a record would be asked for for ever");
+    assert_eq!(page_length(bytes_of_first(1)), 1);
+    assert_eq!(page_length(bytes_of_first(3)), 3, "a page may be exactly full");
+    assert_eq!(page_length(bytes_of_first(3) - 1), 2);
+    assert_eq!(page_length(bytes_of_first(9)), 9);
 }
 
 fn withdrawals_are_listed_separately<S: Store>(store: &mut S) {
@@ -332,7 +342,7 @@ fn withdrawals_are_listed_separately<S: Store>(store: &mut S) {
     let empty = Catalogue::new(publisher.agency.clone());
     commit(store, &publisher, &empty, &[], &records);
 
-    let through = |seq| must(store.withdrawals_through(&id, seq));
+    let through = |seq| expect_ok(store.withdrawals_through(&id, seq));
     // Only the sequence number is compared with the bound, whatever the epoch.
     assert_eq!(through(0), []);
     assert_eq!(through(3), [at(1), Position { epoch: 1, seq: 3 }]);
@@ -354,15 +364,15 @@ fn unverified_records_are_listed_until_checked<S: Store>(store: &mut S) {
         }
     }
     let held = batch.catalogue.clone();
-    must(store.commit(batch));
+    expect_ok(store.commit(batch));
     let seqs = |store: &S, after, bytes_max| -> Vec<u64> {
-        let found = must(store.unverified_after(&id, at(after), bytes_max));
+        let found = expect_ok(store.unverified_after(&id, at(after), bytes_max));
         found.iter().map(|record| record.position().seq).collect()
     };
     assert_eq!(seqs(store, 0, usize::MAX), [2, 4, 6]);
     assert_eq!(seqs(store, 2, usize::MAX), [4, 6]);
     assert_eq!(seqs(store, 0, 0), [2], "at least one, or nobody would ever get on");
-    assert_eq!(must(store.records_after(&id, at(0), usize::MAX)).len(), 6, "all are served");
+    assert_eq!(expect_ok(store.records_after(&id, at(0), usize::MAX)).len(), 6, "all are served");
 
     // The second record is found valid and the fourth invalid, which leaves the sixth unchecked.
     let [_, second, _, fourth, ..] = &records[..] else { unreachable!("six were made") };
@@ -370,9 +380,9 @@ fn unverified_records_are_listed_until_checked<S: Store>(store: &mut S) {
     let mut after = Batch::of(checked, Timestamp::from_millis(9));
     after.judged =
         vec![(second.clone(), Standing::Verified), (fourth.clone(), Standing::Quarantined)];
-    must(store.commit(after));
+    expect_ok(store.commit(after));
     assert_eq!(seqs(store, 0, usize::MAX), [6]);
-    assert_eq!(all(store, &id), records, "a judgement changed what is held");
+    assert_eq!(all_records(store, &id), records, "a judgement changed what is held");
 }
 
 fn agencies_are_kept_apart<S: Store>(store: &mut S) {
@@ -385,14 +395,14 @@ fn agencies_are_kept_apart<S: Store>(store: &mut S) {
     }
     for publisher in &publishers {
         let id = publisher.id();
-        let [record] = &all(store, &id)[..] else { panic!("agencies run into each other") };
+        let [record] = &all_records(store, &id)[..] else { panic!("agencies run into each other") };
         assert_eq!(record.agency(), id);
-        assert_eq!(must(store.positions(&id)), [at(1)]);
-        assert_eq!(must(store.position(&id, &publisher.entity(ONE))), Some(at(1)));
+        assert_eq!(expect_ok(store.positions(&id)), [at(1)]);
+        assert_eq!(expect_ok(store.position(&id, &publisher.entity(ONE))), Some(at(1)));
     }
     let [first, second, ..] = &publishers[..] else { unreachable!("260 were made") };
     assert_eq!(
-        must(store.position(&first.id(), &second.entity(ONE))),
+        expect_ok(store.position(&first.id(), &second.entity(ONE))),
         None,
         "an entity was found under another agency"
     );
@@ -402,12 +412,13 @@ fn agencies_are_kept_apart<S: Store>(store: &mut S) {
     let mut stolen = Statement::withdraw(ONE, "");
     stolen.kind = RecordKind::Later(200);
     let intruder = second.sign(at(2), &stolen);
-    let known = must(store.catalogues()).into_iter().find(|c| c.id() == second.id());
+    let known =
+        expect_ok(store.catalogues()).into_iter().find(|catalogue| catalogue.id() == second.id());
     let known = known.expect("its catalogue was committed");
     commit(store, second, &known, &[], &[intruder]);
-    assert_eq!(must(store.position(&first.id(), &first.entity(ONE))), Some(at(1)));
+    assert_eq!(expect_ok(store.position(&first.id(), &first.entity(ONE))), Some(at(1)));
 
-    let held = must(store.catalogues());
+    let held = expect_ok(store.catalogues());
     let ids: BTreeSet<AgencyId> = held.iter().map(Catalogue::id).collect();
     assert_eq!((held.len(), ids.len()), (260, 260));
 }
@@ -415,8 +426,8 @@ fn agencies_are_kept_apart<S: Store>(store: &mut S) {
 fn catalogues_survive_a_round_trip<S: Store>(store: &mut S) {
     let publisher = Publisher::numbered(1);
     let empty = Catalogue::new(publisher.agency.clone());
-    must(store.commit(publisher.batch(&empty, &[], &[])));
-    assert_eq!(must(store.catalogues()), core::slice::from_ref(&empty));
+    expect_ok(store.commit(publisher.batch(&empty, &[], &[])));
+    assert_eq!(expect_ok(store.catalogues()), core::slice::from_ref(&empty));
 
     // The catalogue gets a record, a held head and a newer claimed head.
     let record = publisher.dataset(at(1), ONE, "Luftkvalitet");
@@ -424,8 +435,8 @@ fn catalogues_survive_a_round_trip<S: Store>(store: &mut S) {
     batch.catalogue.head = Some(publisher.head(&batch.catalogue, at(2)));
     batch.catalogue.claimed = Some(publisher.head(&empty, at(3)));
     let held = batch.catalogue.clone();
-    must(store.commit(batch));
-    assert_eq!(must(store.catalogues()), [held]);
+    expect_ok(store.commit(batch));
+    assert_eq!(expect_ok(store.catalogues()), [held]);
 }
 
 fn records_survive_a_round_trip<S: Store>(store: &mut S) {
@@ -445,7 +456,7 @@ fn records_survive_a_round_trip<S: Store>(store: &mut S) {
     commit(store, &publisher, &empty, &[], &records);
 
     for record in &records {
-        let held = must(store.record(&publisher.id(), record.position()));
+        let held = expect_ok(store.record(&publisher.id(), record.position()));
         assert_eq!(held.as_ref(), Some(record), "the record at {:?}", record.position());
     }
 }
@@ -456,29 +467,29 @@ fn flushed_data_survives_reopening<S: Store>(mut store: S, reopen: &mut impl FnM
     let record = publisher.dataset(at(1), ONE, "Luftkvalitet");
     let empty = Catalogue::new(publisher.agency.clone());
     let held = commit(&mut store, &publisher, &empty, &[], core::slice::from_ref(&record));
-    must(store.flush());
+    expect_ok(store.flush());
     let mut store = reopen(store);
-    assert_eq!(must(store.catalogues()), [held]);
-    assert_eq!(all(&store, &publisher.id()), core::slice::from_ref(&record));
-    assert_eq!(must(store.position(&publisher.id(), &record.entity())), Some(at(1)));
+    assert_eq!(expect_ok(store.catalogues()), [held]);
+    assert_eq!(all_records(&store, &publisher.id()), core::slice::from_ref(&record));
+    assert_eq!(expect_ok(store.position(&publisher.id(), &record.entity())), Some(at(1)));
 
     // The reopened store accepts another agency, and keeps it separate from the first.
     let theirs = other.dataset(at(1), ONE, "Luftkvalitet");
     let empty = Catalogue::new(other.agency.clone());
     commit(&mut store, &other, &empty, &[], core::slice::from_ref(&theirs));
-    must(store.flush());
+    expect_ok(store.flush());
     let store = reopen(store);
-    assert_eq!(all(&store, &publisher.id()), [record]);
-    assert_eq!(all(&store, &other.id()), [theirs]);
+    assert_eq!(all_records(&store, &publisher.id()), [record]);
+    assert_eq!(all_records(&store, &other.id()), [theirs]);
 }
 
 fn the_high_water_mark_is_durable_at_once<S: Store>(mut store: S, reopen: &mut impl FnMut(S) -> S) {
     let low = HighWater { reserved: at(64), published: at(3) };
     let high = HighWater { reserved: Position { epoch: 1, seq: 128 }, published: at(70) };
     for mark in [low, high] {
-        must(store.set_high_water(mark));
-        assert_eq!(must(store.high_water()), mark);
+        expect_ok(store.set_high_water(mark));
+        assert_eq!(expect_ok(store.high_water()), mark);
         store = reopen(store); // Nothing was flushed.
-        assert_eq!(must(store.high_water()), mark, "the mark was not durable when set");
+        assert_eq!(expect_ok(store.high_water()), mark, "the mark was not durable when set");
     }
 }

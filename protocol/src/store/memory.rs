@@ -49,7 +49,11 @@ impl MemoryStore {
 }
 
 impl State {
-    fn of(&self, agency: &AgencyId, after: Position) -> impl Iterator<Item = (Position, &Record)> {
+    fn records_after_position(
+        &self,
+        agency: &AgencyId,
+        after: Position,
+    ) -> impl Iterator<Item = (Position, &Record)> {
         let end = Position { epoch: u32::MAX, seq: u64::MAX };
         self.records
             .range((Bound::Excluded((*agency, after)), Bound::Included((*agency, end))))
@@ -63,17 +67,17 @@ impl State {
 }
 
 /// Returns the first `records` up to a total of `bytes_max`, but at least one.
-fn up_to<'a>(records: impl Iterator<Item = &'a Record>, bytes_max: usize) -> Vec<Record> {
-    let mut bytes = 0;
-    let mut first: Vec<Record> = Vec::new();
+fn take_up_to<'a>(records: impl Iterator<Item = &'a Record>, bytes_max: usize) -> Vec<Record> {
+    let mut total_bytes = 0;
+    let mut page: Vec<Record> = Vec::new();
     for record in records {
-        bytes += record.bytes().len();
-        if bytes > bytes_max && !first.is_empty() {
+        total_bytes += record.bytes().len();
+        if total_bytes > bytes_max && !page.is_empty() {
             break;
         }
-        first.push(record.clone());
+        page.push(record.clone());
     }
-    first
+    page
 }
 
 impl Store for MemoryStore {
@@ -101,10 +105,10 @@ impl Store for MemoryStore {
         after: Position,
         bytes_max: usize,
     ) -> Result<Vec<Record>, Infallible> {
-        let records = self.now.of(agency, after).map(|(_, record)| record);
+        let records = self.now.records_after_position(agency, after).map(|(_, record)| record);
         let unverified =
             records.filter(|record| self.now.standing(record) == Some(Standing::Unverified));
-        Ok(up_to(unverified, bytes_max))
+        Ok(take_up_to(unverified, bytes_max))
     }
 
     fn records_after(
@@ -113,7 +117,10 @@ impl Store for MemoryStore {
         after: Position,
         bytes_max: usize,
     ) -> Result<Vec<Record>, Infallible> {
-        Ok(up_to(self.now.of(agency, after).map(|(_, record)| record), bytes_max))
+        Ok(take_up_to(
+            self.now.records_after_position(agency, after).map(|(_, record)| record),
+            bytes_max,
+        ))
     }
 
     fn positions_after(
@@ -122,7 +129,12 @@ impl Store for MemoryStore {
         after: Position,
         count_max: usize,
     ) -> Result<Vec<Position>, Infallible> {
-        Ok(self.now.of(agency, after).map(|(position, _)| position).take(count_max).collect())
+        Ok(self
+            .now
+            .records_after_position(agency, after)
+            .map(|(position, _)| position)
+            .take(count_max)
+            .collect())
     }
 
     fn withdrawals_through(
@@ -130,7 +142,7 @@ impl Store for MemoryStore {
         agency: &AgencyId,
         seq: u64,
     ) -> Result<Vec<Position>, Infallible> {
-        let records = self.now.of(agency, Position::START);
+        let records = self.now.records_after_position(agency, Position::START);
         let withdrawals = records.filter(|(position, record)| {
             position.seq <= seq && record.kind() == RecordKind::Withdrawal
         });
@@ -156,9 +168,11 @@ impl Store for MemoryStore {
         }
         for (record, standing) in batch.judged {
             // A judgement is ignored if its record has been replaced since.
-            let held = state.records.get_mut(&(agency, record.position()));
-            if let Some((_, judged)) = held.filter(|(held, _)| **held == record) {
-                *judged = standing;
+            if let Some((stored, stored_standing)) =
+                state.records.get_mut(&(agency, record.position()))
+                && **stored == record
+            {
+                *stored_standing = standing;
             }
         }
 

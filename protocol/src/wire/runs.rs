@@ -20,36 +20,44 @@ struct Run {
     count: u64,
 }
 
+impl Run {
+    fn is_continued_by(&self, position: Position) -> bool {
+        self.epoch == position.epoch && self.first.checked_add(self.count) == Some(position.seq)
+    }
+}
+
 /// Encodes sorted, distinct positions.
 pub(super) fn encode(positions: &[Position]) -> Vec<u8> {
+    let mut bytes = Vec::new();
+    let mut previous_epoch = 0;
+    // Each epoch is its distance from the previous one, its number of runs, and then those runs.
+    for epoch_runs in to_runs(positions).chunk_by(|run, next| run.epoch == next.epoch) {
+        let Some(&Run { epoch, .. }) = epoch_runs.first() else { continue };
+        write_leb128(&mut bytes, u64::from(epoch.wrapping_sub(previous_epoch)));
+        write_leb128(&mut bytes, u64::try_from(epoch_runs.len()).unwrap_or(u64::MAX));
+
+        // Each run is the gap before it, and its length.
+        let mut previous_end = 0;
+        for run in epoch_runs {
+            write_leb128(&mut bytes, run.first.wrapping_sub(previous_end));
+            write_leb128(&mut bytes, run.count);
+            previous_end = run.first.saturating_add(run.count);
+        }
+        previous_epoch = epoch;
+    }
+    bytes
+}
+
+/// Groups sorted positions into runs of consecutive sequence numbers.
+fn to_runs(positions: &[Position]) -> Vec<Run> {
     let mut runs: Vec<Run> = Vec::new();
     for position in positions {
         match runs.last_mut() {
-            Some(run)
-                if run.epoch == position.epoch
-                    && run.first.checked_add(run.count) == Some(position.seq) =>
-            {
-                run.count += 1;
-            }
+            Some(run) if run.is_continued_by(*position) => run.count += 1,
             _ => runs.push(Run { epoch: position.epoch, first: position.seq, count: 1 }),
         }
     }
-
-    let mut bytes = Vec::new();
-    let mut epoch = 0;
-    for group in runs.chunk_by(|one, other| one.epoch == other.epoch) {
-        let Some(first) = group.first() else { continue };
-        put(&mut bytes, u64::from(first.epoch.wrapping_sub(epoch)));
-        put(&mut bytes, u64::try_from(group.len()).unwrap_or(u64::MAX));
-        let mut next = 0;
-        for run in group {
-            put(&mut bytes, run.first.wrapping_sub(next));
-            put(&mut bytes, run.count);
-            next = run.first.saturating_add(run.count);
-        }
-        epoch = first.epoch;
-    }
-    bytes
+    runs
 }
 
 /// Decodes at most `count_max` positions.
@@ -60,25 +68,29 @@ pub(super) fn decode(mut bytes: &[u8], count_max: usize) -> Result<Vec<Position>
     let mut total = 0_u64;
     let mut epoch = 0_u64;
 
+    // Each epoch is its distance from the previous one, its number of runs, and a gap and a length
+    // for each run.
     while !bytes.is_empty() {
-        epoch = epoch.checked_add(take(&mut bytes)?).ok_or(MALFORMED)?;
+        epoch = epoch.checked_add(read_leb128(&mut bytes)?).ok_or(MALFORMED)?;
         let run_epoch = u32::try_from(epoch).map_err(|_| MALFORMED)?;
-        let runs = take(&mut bytes)?;
+        let run_count = read_leb128(&mut bytes)?;
         // The earliest start of the next run, or `None` after the highest number.
-        let mut next = Some(0_u64);
-        for _ in 0..runs {
-            let gap = take(&mut bytes)?;
-            let first = next.and_then(|next| next.checked_add(gap)).ok_or(MALFORMED)?;
-            let count = take(&mut bytes)?;
-            let more = count.checked_sub(1).ok_or(MALFORMED)?;
-            let last = first.checked_add(more).ok_or(MALFORMED)?;
+        let mut earliest_start = Some(0_u64);
+        for _ in 0..run_count {
+            let gap = read_leb128(&mut bytes)?;
+            let first = earliest_start
+                .and_then(|earliest_start| earliest_start.checked_add(gap))
+                .ok_or(MALFORMED)?;
+            let count = read_leb128(&mut bytes)?;
+            let last_offset = count.checked_sub(1).ok_or(MALFORMED)?;
+            let last = first.checked_add(last_offset).ok_or(MALFORMED)?;
 
             total = total.saturating_add(count);
             if total > count_max {
                 return Err(CodecError::Invalid("a list longer than its limit"));
             }
             positions.extend((first..=last).map(|seq| Position { epoch: run_epoch, seq }));
-            next = last.checked_add(1);
+            earliest_start = last.checked_add(1);
         }
     }
 
@@ -86,7 +98,7 @@ pub(super) fn decode(mut bytes: &[u8], count_max: usize) -> Result<Vec<Position>
     if encode(&positions) == encoded { Ok(positions) } else { Err(CodecError::NotDeterministic) }
 }
 
-fn put(bytes: &mut Vec<u8>, mut number: u64) {
+fn write_leb128(bytes: &mut Vec<u8>, mut number: u64) {
     loop {
         let [low, ..] = number.to_le_bytes();
         number >>= 7;
@@ -99,7 +111,7 @@ fn put(bytes: &mut Vec<u8>, mut number: u64) {
 }
 
 /// Reads one unsigned LEB128 number.
-fn take(bytes: &mut &[u8]) -> Result<u64, CodecError> {
+fn read_leb128(bytes: &mut &[u8]) -> Result<u64, CodecError> {
     let mut number = 0_u64;
     for shift in (0..64).step_by(7) {
         let (&byte, rest) = bytes.split_first().ok_or(MALFORMED)?;

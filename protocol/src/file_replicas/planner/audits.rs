@@ -7,12 +7,13 @@
 
 use core::fmt;
 
-use super::copies::State;
+use super::copies::{LocalCopy, State};
+use super::listings::Listing;
 use super::peer::Peer;
 use super::watch::{Check, Outcome};
 use super::{Action, Audited, Flaw, Planner};
 use crate::file_replicas::wire::{Answer, Challenge, Reply};
-use crate::file_replicas::{HolderState, Proof, Role};
+use crate::file_replicas::{FileKey, Proof, Role};
 use crate::id::{AgencyId, NodeId};
 use crate::limits::CHALLENGES_MAX;
 use crate::time::Timestamp;
@@ -74,38 +75,44 @@ impl Planner {
     /// also forgets the nodes that are no longer needed or have no offer.
     pub(super) fn start_audits(&mut self) {
         let now = self.now;
-        let mut ready: Vec<_> = self.askable().filter(|(at, _)| *at <= now).collect();
-        ready.sort_unstable();
+        let mut due: Vec<_> = self.askable().filter(|(due_at, _)| *due_at <= now).collect();
+        due.sort_unstable();
 
-        let mut slots = self.free_audit_slots();
-        for (_, agency) in ready {
-            let Some(peer) = self.peers.get_mut(&agency) else { continue };
+        let mut free_slots = self.free_audit_slots();
+        for (_, agency) in due {
+            let Some(peer) = self.peers.get(&agency) else { continue };
             let is_needed = now <= peer.needed_until;
-            let offer = if is_needed { self.offers.get(&agency) } else { None };
-            let Some(offer) = offer else {
-                self.peers.remove(&agency);
-                continue;
-            };
-            if slots == 0 {
-                continue;
-            }
-            slots -= 1;
-
-            let mut challenges = Vec::new();
-            while challenges.len() < CHALLENGES_MAX
-                && let Some((key, is_wanted)) = peer.queue.pop_first()
-            {
-                let is_involved =
-                    self.watches.get(&key).is_some_and(|watch| watch.involves(&agency));
-                if is_involved && let Some(listing) = self.listings.get(&key) {
-                    let chunk = self.challenges.pick(listing.bytes);
-                    challenges.push(Challenge { key, chunk, is_wanted });
+            match self.offers.get(&agency) {
+                Some(offer) if is_needed => {
+                    if free_slots > 0 {
+                        free_slots -= 1;
+                        self.send_challenges(agency, offer.node);
+                    }
+                }
+                Some(_) | None => {
+                    self.peers.remove(&agency);
                 }
             }
-            peer.in_flight = Some(challenges.clone());
-            peer.asked_at = now;
-            self.actions.push(Action::Ask { agency, node: offer.node, challenges });
         }
+    }
+
+    /// Sends an agency's queued challenges, except those for files that no longer involve it.
+    fn send_challenges(&mut self, agency: AgencyId, node: NodeId) {
+        let Some(peer) = self.peers.get_mut(&agency) else { return };
+        let mut challenges = Vec::new();
+        while challenges.len() < CHALLENGES_MAX
+            && let Some((key, is_wanted)) = peer.queue.pop_first()
+        {
+            let is_involved = self.watches.get(&key).is_some_and(|watch| watch.involves(&agency));
+            if is_involved && let Some(listing) = self.listings.get(&key) {
+                let chunk = self.challenges.pick(listing.bytes);
+                challenges.push(Challenge { key, chunk, is_wanted });
+            }
+        }
+
+        peer.in_flight = Some(challenges.clone());
+        peer.asked_at = self.now;
+        self.actions.push(Action::Ask { agency, node, challenges });
     }
 
     /// Records the result of an [`Action::Ask`]. `None` means that the node was not reached.
@@ -116,32 +123,46 @@ impl Planner {
         now: Timestamp,
     ) -> Audited {
         self.now = now;
-        let timing = self.timing;
-        let mut audited = Audited::default();
-        let Some(peer) = self.peers.get_mut(agency) else { return audited };
-        let Some(challenges) = peer.in_flight.take() else { return audited };
+        let Some(peer) = self.peers.get_mut(agency) else { return Audited::default() };
+        let Some(challenges) = peer.in_flight.take() else { return Audited::default() };
 
         // An answer with the wrong number of replies counts as no answer.
         let Some(answer) = answer.filter(|answer| answer.replies.len() == challenges.len()) else {
-            if peer.missed(now, &timing) {
+            let has_just_left = peer.missed(now, &self.timing);
+            if has_just_left {
                 self.review_files_of(agency);
             }
-            for Challenge { key, .. } in challenges {
-                let watch = self.watches.review_if_watched(key, now);
-                let check = watch.and_then(|watch| watch.check_mut(agency)?.as_mut());
-                if let Some(check) = check
-                    && check.outcome == Outcome::Passed
-                {
-                    check.outcome = Outcome::Unconfirmed;
-                }
-            }
-            return audited;
+            self.mark_unconfirmed(agency, &challenges);
+            return Audited::default();
         };
 
-        if peer.reached(now, &timing) {
+        let has_returned = peer.reached(now, &self.timing);
+        if has_returned {
             self.review_files_of(agency);
         }
+        self.judge_answer(agency, &challenges, answer)
+    }
 
+    /// Stops relying on the earlier proofs of the files whose challenges got no answer.
+    fn mark_unconfirmed(&mut self, agency: &AgencyId, challenges: &[Challenge]) {
+        for challenge in challenges {
+            if let Some(watch) = self.watches.review_if_watched(challenge.key, self.now)
+                && let Some(Some(check)) = watch.check_mut(agency)
+                && check.outcome == Outcome::Passed
+            {
+                check.outcome = Outcome::Unconfirmed;
+            }
+        }
+    }
+
+    /// Records the outcome of each reply, and distrusts the agency if a proof is wrong.
+    fn judge_answer(
+        &mut self,
+        agency: &AgencyId,
+        challenges: &[Challenge],
+        answer: &Answer,
+    ) -> Audited {
+        let mut audited = Audited::default();
         // The agency's offer names a node that answers for another agency.
         if answer.agency != *agency {
             audited.failed = challenges.len() as u64;
@@ -150,13 +171,12 @@ impl Planner {
         }
 
         for (challenge, reply) in challenges.iter().zip(&answer.replies) {
-            match self.judge(challenge, reply) {
-                Some(outcome) => {
-                    audited.passed += u64::from(outcome == Outcome::Passed);
-                    self.record(agency, challenge, outcome);
-                }
-                None => audited.failed += 1,
-            }
+            let Some(outcome) = self.judge(challenge, reply) else {
+                audited.failed += 1;
+                continue;
+            };
+            audited.passed += u64::from(outcome == Outcome::Passed);
+            self.record_outcome(agency, challenge, outcome);
         }
 
         if audited.failed > 0 && !self.has(Flaw::CountsFailedHolders) {
@@ -176,33 +196,23 @@ impl Planner {
         }
     }
 
-    fn record(&mut self, agency: &AgencyId, challenge: &Challenge, outcome: Outcome) {
+    fn record_outcome(&mut self, agency: &AgencyId, challenge: &Challenge, outcome: Outcome) {
         let now = self.now;
-        let was_wanted = challenge.is_wanted;
-        let watch = self.watches.review_if_watched(challenge.key, now);
-        let Some(check) = watch.and_then(|watch| watch.check_mut(agency)) else { return };
+        let Some(watch) = self.watches.review_if_watched(challenge.key, now) else { return };
+        let Some(check) = watch.check_mut(agency) else { return };
         let Some(peer) = self.peers.get_mut(agency) else { return };
 
-        let before = check.map(|check| check.outcome);
-        let had_file = matches!(before, Some(Outcome::Passed | Outcome::Unconfirmed));
-        let continued = check.filter(|check| !had_file && (check.was_wanted || !was_wanted));
-        let since = continued.map_or(now, |check| check.since);
+        let previous = *check;
+        *check = Some(Check::following(previous, outcome, challenge.is_wanted, now));
 
-        let is_loss = had_file && outcome != Outcome::Passed;
-        let is_lacking =
-            matches!(outcome, Outcome::Fetching | Outcome::Refused(HolderState::Absent));
-        let mut losses = check.map_or([None; 2], |check| check.losses);
-        if is_loss && is_lacking {
-            let [latest_loss, _] = losses;
-            losses = [Some(now), latest_loss];
-        }
-        *check = Some(Check { outcome, at: now, since, was_wanted, losses });
-
-        if outcome == Outcome::Passed && before == Some(Outcome::Fetching) {
+        let was_fetching = previous.is_some_and(|previous| previous.outcome == Outcome::Fetching);
+        if was_fetching && outcome == Outcome::Passed {
             peer.delivered_at = now;
         }
         // A node that has lost one file may have lost them all.
-        if is_loss && peer.doubt(now, &self.timing) {
+        let has_lost_file =
+            previous.is_some_and(|previous| previous.has_passed()) && outcome != Outcome::Passed;
+        if has_lost_file && peer.doubt(now, &self.timing) {
             self.review_files_of(agency);
         }
     }
@@ -269,6 +279,7 @@ impl Planner {
             return Some(Reply::Declined);
         }
 
+        // Only a node with an offer can ask this one to take on a file.
         let is_publisher = self.offers.get(&key.agency).is_some_and(|offer| offer.node == *from);
         let is_wanted =
             challenge.is_wanted && (is_publisher || self.offers.agency_of(from).is_some());
@@ -277,42 +288,71 @@ impl Planner {
         }
 
         if let Some(copy) = self.copies.get(&key).copied() {
-            if is_wanted && !is_publisher && copy.role == Role::SmallCopy && copy.is_stored() {
-                // It becomes a replica only if this node's own walk agrees, or its role would flap.
-                self.watches.propose(key, now, now.after(2 * self.timing.audit_every));
-            } else if is_wanted {
-                self.requested(&key, is_publisher);
+            if is_wanted {
+                self.note_request_for_copy(&key, &copy, is_publisher);
             }
-            return match copy.state {
-                State::Held if challenge.chunk >= Proof::chunks(copy.bytes) => Some(Reply::Absent),
-                State::Held => {
-                    self.copies.mark_checked(&key, now);
-                    None
-                }
-                State::Leaving => Some(self.refusal(&key, &listing).unwrap_or(Reply::Full)),
-                State::Wanted(_) | State::Fetching => Some(self.progress(&copy)),
-            };
+            return self.reply_for_copy(challenge, &listing, &copy);
         }
 
         if let Some(refusal) = self.refusal(&key, &listing) {
             return Some(refusal);
         }
-        if !is_wanted {
-            // The sender's offer, or this node's own decision, may be only moments away.
-            let is_undecided = challenge.is_wanted || self.changed.contains(&key);
-            return Some(if is_undecided { Reply::Unlisted } else { Reply::Absent });
+        if is_wanted {
+            return Some(self.reply_to_proposal(key));
         }
+        // The sender's offer, or this node's own decision, may be only moments away.
+        let is_undecided = challenge.is_wanted || self.changed.contains(&key);
+        Some(if is_undecided { Reply::Unlisted } else { Reply::Absent })
+    }
 
-        self.watches.propose(key, now, now.after(2 * self.timing.audit_every));
-        let watch = self.watches.get(&key);
-        // The sender may know of a failure that this node's last walk did not see.
-        let is_recent = |at: Timestamp| now.since(at) < self.timing.probe_every;
-        if watch.is_some_and(|watch| watch.is_covered && watch.proposed_at.is_some_and(is_recent)) {
-            return Some(Reply::Absent);
+    fn note_request_for_copy(&mut self, key: &FileKey, copy: &LocalCopy, is_publisher: bool) {
+        if copy.is_stored_small_copy() && !is_publisher {
+            // It becomes a replica only if this node's own walk agrees, or its role would flap.
+            self.propose(*key);
+        } else {
+            self.note_request(key, is_publisher);
         }
-        if watch.is_some_and(|watch| watch.is_covered || watch.proposed_at.is_none()) {
+    }
+
+    /// Replies for a file that this node has taken on. `None` means that it must be proved from the disk.
+    fn reply_for_copy(
+        &mut self,
+        challenge: &Challenge,
+        listing: &Listing,
+        copy: &LocalCopy,
+    ) -> Option<Reply> {
+        match copy.state {
+            State::Held if challenge.chunk >= Proof::chunks(copy.bytes) => Some(Reply::Absent),
+            State::Held => {
+                self.copies.mark_checked(&challenge.key, self.now);
+                None
+            }
+            State::Leaving => Some(self.refusal(&challenge.key, listing).unwrap_or(Reply::Full)),
+            State::Wanted(_) | State::Fetching => Some(self.progress(copy)),
+        }
+    }
+
+    /// Replies to another holder that asks this node to take on a file. This node's own walk decides.
+    fn reply_to_proposal(&mut self, key: FileKey) -> Reply {
+        let now = self.now;
+        self.propose(key);
+        let Some(watch) = self.watches.get(&key) else { return Reply::Fetching };
+
+        let was_just_reconsidered = watch
+            .proposed_at
+            .is_some_and(|proposed_at| now.since(proposed_at) < self.timing.probe_every);
+        if watch.is_covered && was_just_reconsidered {
+            return Reply::Absent;
+        }
+        // The sender may know of a failure that this node's last walk did not see.
+        if watch.is_covered || watch.proposed_at.is_none() {
             self.watches.review(key, now).reconsider(now);
         }
-        Some(Reply::Fetching)
+        Reply::Fetching
+    }
+
+    /// Watches a file for two rounds of audits, to find out whether this node should hold it.
+    pub(super) fn propose(&mut self, key: FileKey) {
+        self.watches.propose(key, self.now, self.now.after(2 * self.timing.audit_every));
     }
 }

@@ -71,6 +71,10 @@ impl LocalCopy {
         matches!(self.state, State::Held | State::Leaving)
     }
 
+    pub(super) fn is_stored_small_copy(&self) -> bool {
+        self.role == Role::SmallCopy && self.is_stored()
+    }
+
     /// Brings a postponed download forward, because a source has appeared. The backoff still grows
     /// with the failures, since that source may be the one that does not deliver.
     fn retry(&mut self, now: Timestamp) {
@@ -160,20 +164,22 @@ impl Copies {
     /// Undoes [`Self::insert`].
     fn remove(&mut self, key: &FileKey) -> Option<LocalCopy> {
         let copy = self.files.remove(key)?;
-        let State::Wanted(at) = copy.state else {
-            self.disk_bytes = self.disk_bytes.saturating_sub(cost(copy.bytes));
-            let used = self.agency_bytes.remove(&key.agency).unwrap_or(0);
-            let used = used.saturating_sub(copy.share_cost());
-            if used > 0 {
-                self.agency_bytes.insert(key.agency, used);
+        match copy.state {
+            State::Wanted(due_at) => {
+                let queue = self.queues.entry(key.agency).or_default();
+                queue.remove(&(due_at, key.file));
+                if queue.is_empty() {
+                    self.queues.remove(&key.agency);
+                }
             }
-            return Some(copy);
-        };
-
-        let queue = self.queues.entry(key.agency).or_default();
-        queue.remove(&(at, key.file));
-        if queue.is_empty() {
-            self.queues.remove(&key.agency);
+            State::Fetching | State::Held | State::Leaving => {
+                self.disk_bytes = self.disk_bytes.saturating_sub(cost(copy.bytes));
+                let used_before = self.agency_bytes.remove(&key.agency).unwrap_or(0);
+                let used = used_before.saturating_sub(copy.share_cost());
+                if used > 0 {
+                    self.agency_bytes.insert(key.agency, used);
+                }
+            }
         }
         Some(copy)
     }
@@ -279,14 +285,14 @@ impl Planner {
 
         self.copies.set_aside.remove(key);
         // Small copies wait for the replicas that are needed.
-        let at = if role == Role::SmallCopy { self.now } else { Timestamp::default() };
-        self.copies.insert(*key, LocalCopy::new(listing.bytes, role, State::Wanted(at)));
+        let due_at = if role == Role::SmallCopy { self.now } else { Timestamp::default() };
+        self.copies.insert(*key, LocalCopy::new(listing.bytes, role, State::Wanted(due_at)));
         self.note_age(key);
         Ok(())
     }
 
     /// Records that a node with the file relies on this node's copy.
-    pub(super) fn requested(&mut self, key: &FileKey, is_by_publisher: bool) {
+    pub(super) fn note_request(&mut self, key: &FileKey, is_by_publisher: bool) {
         let now = self.now;
         if self.copies.get(key).is_some_and(|copy| copy.role == Role::SmallCopy) {
             self.reassign(key, Role::Replica);
@@ -336,7 +342,7 @@ impl Planner {
     }
 
     /// Acts on a file whose listing has changed.
-    pub(super) fn evaluate(&mut self, key: &FileKey) {
+    pub(super) fn on_listing_changed(&mut self, key: &FileKey) {
         let listing = self.listings.get(key);
         let copy = self.copies.get(key).copied();
         self.copies.set_aside.remove(key);
@@ -354,29 +360,33 @@ impl Planner {
         };
         self.copies.unlisted.remove(key);
 
-        match copy {
-            Some(_) if self.is_excluded(key, &listing) => self.delete(key, Deletion::Excluded),
-            Some(copy) if copy.bytes != listing.bytes => self.delete(key, Deletion::Removed),
-            Some(copy)
-                if copy.role == Role::SmallCopy && !copy.is_stored() && !listing.is_small() =>
-            {
-                self.delete(key, Deletion::Released);
-            }
-            Some(copy) => {
-                self.copies.is_unbalanced |=
-                    self.allowed_role(key, &listing, copy.role) != Some(copy.role);
-            }
-            None => {}
+        if let Some(copy) = copy {
+            self.revalidate_copy(key, &copy, &listing);
         }
-        self.place(key, &listing);
+        self.take_on_if_placed(key, &listing);
+    }
+
+    /// Deletes a copy that its new listing rules out, or notes that it needs another role.
+    fn revalidate_copy(&mut self, key: &FileKey, copy: &LocalCopy, listing: &Listing) {
+        let is_pending_small_copy = copy.role == Role::SmallCopy && !copy.is_stored();
+        if self.is_excluded(key, listing) {
+            self.delete(key, Deletion::Excluded);
+        } else if copy.bytes != listing.bytes {
+            self.delete(key, Deletion::Removed);
+        } else if is_pending_small_copy && !listing.is_small() {
+            self.delete(key, Deletion::Released);
+        } else if self.allowed_role(key, listing, copy.role) != Some(copy.role) {
+            self.copies.is_unbalanced = true;
+        }
     }
 
     /// Takes on a file that is pinned, placed here or small, without being asked.
-    fn place(&mut self, key: &FileKey, listing: &Listing) {
+    fn take_on_if_placed(&mut self, key: &FileKey, listing: &Listing) {
         let Some(role) = self.allowed_role(key, listing, Role::Replica) else { return };
+        // Until the offers have settled, this node would rank itself too high.
+        let are_offers_settled = self.settled_at <= self.now;
         let is_placed = role == Role::Pinned
-            || (self.settled_at <= self.now
-                && self.offers.is_among_first(REPLICAS_TARGET, key, &self.own));
+            || (are_offers_settled && self.offers.is_among_first(REPLICAS_TARGET, key, &self.own));
         if is_placed && self.copies.get(key).is_some_and(|copy| copy.role == Role::SmallCopy) {
             self.reassign(key, role);
         }
@@ -393,15 +403,15 @@ impl Planner {
         self.sweep_at =
             if is_settled { self.now.after(self.timing.audit_every) } else { self.settled_at };
         self.copies.has_refused = false;
-        if self.rules.room_bytes == 0 || (!self.rules.is_for_everyone && self.rules.pins.is_empty())
-        {
+        let accepts_files = self.rules.is_for_everyone || !self.rules.pins.is_empty();
+        if self.rules.room_bytes == 0 || !accepts_files {
             return;
         }
 
         let mut next = self.listings.next_key(None);
         while let Some(key) = next {
             if let Some(listing) = self.listings.get(&key) {
-                self.place(&key, &listing);
+                self.take_on_if_placed(&key, &listing);
                 self.watch_if_orphaned(&key);
             }
             next = self.listings.next_key(next);
@@ -411,15 +421,16 @@ impl Planner {
     /// Checks the replicas of a small copy whose publisher is gone. They may be gone too, and then
     /// no other node watches the file.
     fn watch_if_orphaned(&mut self, key: &FileKey) {
-        let now = self.now;
-        let timing = self.timing;
-        let is_small_copy = |copy: &LocalCopy| copy.role == Role::SmallCopy && copy.is_stored();
-        let is_long_ago = |at: Timestamp| now.since(at) >= timing.replace_after;
-        if self.copies.get(key).is_some_and(is_small_copy)
-            && self.offers.get(&key.agency).is_some()
-            && self.peer(key.agency).away_since.is_some_and(is_long_ago)
+        let has_small_copy = self.copies.get(key).is_some_and(LocalCopy::is_stored_small_copy);
+        if !has_small_copy || self.offers.get(&key.agency).is_none() {
+            return;
+        }
+
+        let publisher_away_since = self.peer(key.agency).away_since;
+        if publisher_away_since
+            .is_some_and(|since| self.now.since(since) >= self.timing.replace_after)
         {
-            self.watches.propose(*key, now, now.after(2 * timing.audit_every));
+            self.propose(*key);
         }
     }
 
@@ -433,9 +444,10 @@ impl Planner {
                 continue;
             }
             let is_stored = self.copies.get(&key).is_some_and(LocalCopy::is_stored);
-            if !is_stored
-                || *completeness.entry(key.agency).or_insert_with(|| is_complete(&key.agency))
-            {
+            // A stored copy may be missing from the listing only because that is still being filled.
+            let mut is_listing_complete =
+                || *completeness.entry(key.agency).or_insert_with(|| is_complete(&key.agency));
+            if !is_stored || is_listing_complete() {
                 self.delete(&key, Deletion::Removed);
             } else if self.rules.exclusions.contains(&Scope::Agency(key.agency)) {
                 self.delete(&key, Deletion::Excluded);
@@ -447,110 +459,155 @@ impl Planner {
     /// then newest editions, then stored copies, then the downloads that are due first. A stored copy
     /// that no longer fits becomes leaving.
     pub(super) fn rebalance(&mut self) {
-        let offering = self.offers.len() - usize::from(self.offers.get(&self.own).is_some());
-        let agencies = offering.max(self.listings.publishers(&self.own));
-        let agencies = if self.has(Flaw::IgnoresShares) { 0 } else { agencies };
-        let displacing = core::mem::take(&mut self.copies.displacing);
-        let is_same = agencies == self.copies.agencies && displacing.is_empty();
-        if !core::mem::take(&mut self.copies.is_unbalanced) && is_same {
+        let agencies = self.agencies_sharing_room();
+        let waiting_pins = core::mem::take(&mut self.copies.displacing);
+        let was_unbalanced = core::mem::take(&mut self.copies.is_unbalanced);
+        if !was_unbalanced && agencies == self.copies.agencies && waiting_pins.is_empty() {
             return;
         }
 
-        for key in displacing {
-            if let (None, Some(listing)) = (self.copies.get(&key), self.listings.get(&key)) {
-                let wanted = State::Wanted(Timestamp::default());
-                let new = LocalCopy::new(listing.bytes, Role::Pinned, wanted);
-                let copy = self.copies.set_aside.remove(&key).unwrap_or(new);
-                self.copies.insert(key, copy);
-            }
+        for key in waiting_pins {
+            self.add_waiting_pin(key);
         }
-
-        let mut ranked = Vec::new();
-        for (key, copy) in self.copies.iter() {
-            let listing = self.listings.get(key);
-            let is_earlier = listing.as_ref().is_some_and(|listing| !listing.is_newest);
-            let role = listing
-                .map_or(Some(copy.role), |listing| self.allowed_role(key, &listing, copy.role));
-            // `false` sorts first.
-            let priority = (role != Some(Role::Pinned), is_earlier, !copy.is_stored());
-            let due = if let State::Wanted(at) = copy.state { Some(at) } else { None };
-            ranked.push((priority, role, due, copy.state == State::Leaving, *key));
-        }
-        ranked.sort_unstable();
+        let copies = self.copies_by_priority();
 
         self.copies.agencies = agencies;
         self.copies.room = Room::new(self.rules.room_bytes, agencies);
-        for (_, role, .., key) in ranked {
-            self.readmit(key, role);
+        for (key, role) in copies {
+            self.readmit_copy(key, role);
         }
     }
 
+    /// Returns the number of other agencies that get a share of the room.
+    fn agencies_sharing_room(&self) -> usize {
+        if self.has(Flaw::IgnoresShares) {
+            return 0;
+        }
+        let offering = self.offers.len() - usize::from(self.offers.get(&self.own).is_some());
+        offering.max(self.listings.publishers(&self.own))
+    }
+
+    /// Adds a pinned file that did not fit, so that it competes for the room.
+    fn add_waiting_pin(&mut self, key: FileKey) {
+        if self.copies.get(&key).is_none()
+            && let Some(listing) = self.listings.get(&key)
+        {
+            let new_copy =
+                LocalCopy::new(listing.bytes, Role::Pinned, State::Wanted(Timestamp::default()));
+            let copy = self.copies.set_aside.remove(&key).unwrap_or(new_copy);
+            self.copies.insert(key, copy);
+        }
+    }
+
+    /// Returns the copies in the order in which they get room, each with the role that the rules allow.
+    fn copies_by_priority(&self) -> Vec<(FileKey, Option<Role>)> {
+        let mut ranked = Vec::new();
+        for (key, copy) in self.copies.iter() {
+            let listing = self.listings.get(key);
+            let role = match &listing {
+                Some(listing) => self.allowed_role(key, listing, copy.role),
+                None => Some(copy.role),
+            };
+
+            // `false` sorts first, so pins lead, then newest editions, and then stored copies.
+            let is_earlier_edition = listing.is_some_and(|listing| !listing.is_newest);
+            let priority = (role != Some(Role::Pinned), is_earlier_edition, !copy.is_stored());
+            let due_at = if let State::Wanted(due_at) = copy.state { Some(due_at) } else { None };
+            ranked.push((priority, role, due_at, copy.state == State::Leaving, *key));
+        }
+        ranked.sort_unstable();
+        ranked.into_iter().map(|(_, role, .., key)| (key, role)).collect()
+    }
+
     /// Gives a copy its space in a room that is being divided again.
-    fn readmit(&mut self, key: FileKey, role: Option<Role>) {
+    fn readmit_copy(&mut self, key: FileKey, allowed_role: Option<Role>) {
         let Some(before) = self.copies.remove(&key) else { return };
-        let room = &mut self.copies.room;
-        let role = role.filter(|role| room.admit(*role, &key.agency, before.bytes).is_ok());
-        let state = match role {
-            None => State::Leaving,
-            Some(_) if before.is_stored() => State::Held,
-            Some(_) => before.state,
+        let fits = allowed_role
+            .is_some_and(|role| self.copies.room.admit(role, &key.agency, before.bytes).is_ok());
+        let after = match allowed_role {
+            Some(role) if fits && before.is_stored() => {
+                LocalCopy { role, state: State::Held, ..before }
+            }
+            Some(role) if fits => LocalCopy { role, ..before },
+            Some(_) | None => LocalCopy { state: State::Leaving, ..before },
         };
-        self.copies.insert(key, LocalCopy { role: role.unwrap_or(before.role), state, ..before });
-        self.copies.has_refused |= role.is_none();
+        self.copies.insert(key, after);
+        self.copies.has_refused |= !fits;
 
         if self.listings.get(&key).is_some_and(|listing| self.is_excluded(&key, &listing)) {
             self.delete(&key, Deletion::Excluded);
-        } else if !before.is_stored() {
-            if role.is_none() {
-                self.delete(&key, Deletion::Released);
-                let is_failing_pin = before.role == Role::Pinned && before.failures > 0;
-                if is_failing_pin && before.state != State::Fetching {
-                    self.copies.set_aside.insert(key, before);
-                }
-            }
-        } else if state != before.state || role.is_some_and(|role| role != before.role) {
-            if let Some(role) = role
-                && role != before.role
-            {
-                self.actions.push(Action::Reassign { key, role });
-            }
+        } else if before.is_stored() {
+            self.follow_readmission(key, &before, &after);
+        } else if !fits {
+            self.drop_download(key, before);
+        }
+    }
+
+    /// Acts on a change in a stored copy's role or state.
+    fn follow_readmission(&mut self, key: FileKey, before: &LocalCopy, after: &LocalCopy) {
+        if after.role != before.role {
+            self.actions.push(Action::Reassign { key, role: after.role });
+        }
+        if after.role != before.role || after.state != before.state {
             self.watches.review(key, self.now).release_at = None;
         }
     }
 
+    /// Gives up a download that no longer fits. A failing pin keeps its backoff for its next attempt.
+    fn drop_download(&mut self, key: FileKey, copy: LocalCopy) {
+        self.delete(&key, Deletion::Released);
+        let is_failing_pin = copy.role == Role::Pinned && copy.failures > 0;
+        if is_failing_pin && copy.state != State::Fetching {
+            self.copies.set_aside.insert(key, copy);
+        }
+    }
+
     /// Returns the download that is next in turn, and its earliest time.
-    fn next_in_turn(&self) -> Option<(Timestamp, FileKey)> {
-        let Copies { in_flight, queues, disk_bytes, paused_until, .. } = &self.copies;
+    fn next_download(&self) -> Option<(Timestamp, FileKey)> {
+        let Copies { in_flight, queues, paused_until, .. } = &self.copies;
         if in_flight.len() >= FETCHES_AT_ONCE {
             return None;
         }
 
-        let firsts = queues.iter().filter_map(|(agency, queue)| {
-            let &(at, file) = queue.first()?;
+        let candidates = queues.iter().filter_map(|(agency, queue)| {
+            let &(due_at, file) = queue.first()?;
             let key = FileKey { file, agency: *agency };
             let running = in_flight.keys().filter(|other| other.agency == *agency).count();
-            let copy = self.copies.get(&key)?;
-
-            let needed = disk_bytes.saturating_add(cost(copy.bytes));
-            let used = self.copies.agency_bytes.get(agency).copied().unwrap_or(0);
-            let is_within_share = copy.role == Role::Pinned
-                || used.saturating_add(copy.share_cost()) <= self.copies.room.share_bytes();
             let may_start = running < FETCHES_PER_AGENCY
-                && needed <= self.rules.room_bytes
-                && is_within_share
-                && in_flight.range(FileKey::all_of(file)).next().is_none();
+                && self.has_space_for_download(&key)
+                && !self.is_downloading(file);
             // Among the downloads that are due, the agency with the fewest in flight goes first.
-            may_start.then_some((at.max(self.now), running, at, key))
+            may_start.then_some((due_at.max(self.now), running, due_at, key))
         });
-        firsts.min().map(|(at, .., key)| (at.max(*paused_until), key))
+        let (start_at, .., key) = candidates.min()?;
+        Some((start_at.max(*paused_until), key))
+    }
+
+    /// Returns whether a wanted copy fits beside all that is on the disk, including leaving copies.
+    fn has_space_for_download(&self, key: &FileKey) -> bool {
+        let Some(copy) = self.copies.get(key) else { return false };
+        let fits_in_room =
+            self.copies.disk_bytes.saturating_add(cost(copy.bytes)) <= self.rules.room_bytes;
+
+        let used_by_agency = self.copies.agency_bytes.get(&key.agency).copied().unwrap_or(0);
+        let fits_in_share =
+            used_by_agency.saturating_add(copy.share_cost()) <= self.copies.room.share_bytes();
+        fits_in_room && (fits_in_share || copy.role == Role::Pinned)
+    }
+
+    /// Returns whether these bytes are being fetched for any agency.
+    fn is_downloading(&self, file: FileId) -> bool {
+        self.copies.in_flight.range(FileKey::all_of(file)).next().is_some()
     }
 
     pub(super) fn next_fetch(&self) -> Option<Timestamp> {
-        self.next_in_turn().map(|(at, _)| at)
+        self.next_download().map(|(at, _)| at)
     }
 
     pub(super) fn start_fetches(&mut self) {
-        while let Some((_, key)) = self.next_in_turn().filter(|(at, _)| *at <= self.now) {
+        while let Some((start_at, key)) = self.next_download()
+            && start_at <= self.now
+        {
             let (Some(listing), Some(copy)) = (self.listings.get(&key), self.copies.get(&key))
             else {
                 self.delete(&key, Deletion::Removed);
@@ -568,7 +625,7 @@ impl Planner {
     /// Records the result of an [`Action::Fetch`].
     pub fn fetched(&mut self, key: &FileKey, outcome: FetchOutcome, now: Timestamp) {
         self.now = now;
-        let Some(stored_role) = self.copies.in_flight.remove(key) else { return };
+        let Some(role_at_start) = self.copies.in_flight.remove(key) else { return };
         let Some(copy) = self.copies.get(key).copied() else {
             // It was deleted meanwhile, perhaps before its last bytes were written.
             return self.delete(key, Deletion::Removed);
@@ -580,9 +637,9 @@ impl Planner {
         let (state, failures) = match outcome {
             FetchOutcome::Stored => (State::Held, 0),
             FetchOutcome::NoSource => {
-                let wait = RETRY_MIN.saturating_mul(4_u32.saturating_pow(copy.failures));
-                let retry = now.after(wait.min(self.timing.audit_every));
-                (State::Wanted(retry), copy.failures.saturating_add(1))
+                let backoff = RETRY_MIN.saturating_mul(4_u32.saturating_pow(copy.failures));
+                let retry_at = now.after(backoff.min(self.timing.audit_every));
+                (State::Wanted(retry_at), copy.failures.saturating_add(1))
             }
             FetchOutcome::DiskFull => {
                 self.copies.paused_until = now.after(DISK_FULL_PAUSE.min(self.timing.probe_every));
@@ -591,10 +648,10 @@ impl Planner {
             }
         };
 
-        self.copies
-            .update(key, |it| *it = LocalCopy { state, failures, checked_at: Some(now), ..copy });
+        let updated = LocalCopy { state, failures, checked_at: Some(now), ..copy };
+        self.copies.update(key, |copy| *copy = updated);
         if state == State::Held {
-            if stored_role != copy.role {
+            if role_at_start != copy.role {
                 self.actions.push(Action::Reassign { key: *key, role: copy.role });
             }
             self.watches.review(*key, now);

@@ -56,20 +56,15 @@ impl Listings {
         is_exempt: impl Fn(&FileKey) -> bool,
     ) -> Vec<FileKey> {
         let key = |file| FileKey { file, agency };
-        let mut before = BTreeMap::new();
-        for file in self.datasets.remove(&(agency, dataset)).unwrap_or_default() {
-            if let Some(entry) = self.files.remove(&(key(file), dataset)) {
-                before.insert(file, entry);
-            }
-        }
-
-        // `others` is the number of files in the agency's other datasets.
-        let others = self.counts.remove(&agency).unwrap_or(0) - before.len();
-        let free = LISTED_FILES_PER_AGENCY_MAX.saturating_sub(others);
-        let free = free.min(LISTED_FILES_MAX.saturating_sub(self.files.len()));
+        let before = self.remove_dataset(agency, dataset);
+        let in_other_datasets = self.counts.remove(&agency).unwrap_or(0) - before.len();
+        let room_in_agency = LISTED_FILES_PER_AGENCY_MAX.saturating_sub(in_other_datasets);
+        let room = room_in_agency.min(LISTED_FILES_MAX.saturating_sub(self.files.len()));
         let mut after = BTreeMap::new();
         for ListedFile { file, bytes, is_newest } in files.iter().copied() {
-            if after.len() < free || (is_exempt(&key(file)) && self.get(&key(file)).is_none()) {
+            // An exempt file passes the limits, but only for the first dataset that lists it.
+            let passes_limits = || is_exempt(&key(file)) && self.get(&key(file)).is_none();
+            if after.len() < room || passes_limits() {
                 let (_, is_any_newest) = after.entry(file).or_insert((bytes, false));
                 *is_any_newest |= is_newest;
             }
@@ -79,8 +74,9 @@ impl Listings {
         if !after.is_empty() {
             self.datasets.insert((agency, dataset), after.keys().copied().collect());
         }
-        if others + after.len() > 0 {
-            self.counts.insert(agency, others + after.len());
+        let agency_count = in_other_datasets + after.len();
+        if agency_count > 0 {
+            self.counts.insert(agency, agency_count);
         }
 
         let affected: BTreeSet<&FileId> = before.keys().chain(after.keys()).collect();
@@ -88,7 +84,23 @@ impl Listings {
         changed.map(|file| key(*file)).collect()
     }
 
+    /// Removes a dataset's files, and returns the size of each and whether it was a newest edition.
+    fn remove_dataset(
+        &mut self,
+        agency: AgencyId,
+        dataset: EntityId,
+    ) -> BTreeMap<FileId, (u64, bool)> {
+        let mut removed = BTreeMap::new();
+        for file in self.datasets.remove(&(agency, dataset)).unwrap_or_default() {
+            if let Some(entry) = self.files.remove(&(FileKey { file, agency }, dataset)) {
+                removed.insert(file, entry);
+            }
+        }
+        removed
+    }
+
     pub(super) fn get(&self, key: &FileKey) -> Option<Listing> {
+        // The file has an entry for each dataset that lists it.
         let mut entries = self.files.range((*key, FIRST)..=(*key, LAST));
         let (&(_, dataset), &(bytes, is_newest)) = entries.next()?;
         let mut listing = Listing { bytes, dataset, datasets: SmallVec::new(), is_newest };

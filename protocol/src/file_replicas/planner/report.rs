@@ -4,7 +4,7 @@
 
 use super::Planner;
 use super::copies::State;
-use super::watch::{Check, Outcome};
+use super::watch::{Check, Outcome, Watch};
 use crate::file_replicas::wire::Reply;
 use crate::file_replicas::{FileKey, FileStatus, HeldCopy, HolderState, Shortfall};
 use crate::id::{AgencyId, EntityId, FileId};
@@ -85,46 +85,57 @@ impl Planner {
     pub fn status(&self, key: &FileKey) -> Option<FileStatus> {
         let listing = self.listings.get(key)?;
         let watch = self.watches.get(key);
-        let Some((watch, reviewed_at)) = watch.and_then(|watch| Some((watch, watch.reviewed_at?)))
-        else {
+        let reviewed_at = watch.and_then(|watch| watch.reviewed_at);
+        let (Some(watch), Some(reviewed_at)) = (watch, reviewed_at) else {
             let is_checking = watch.is_some();
             let shortfall = Some(Shortfall::InProgress);
             return Some(FileStatus { is_checking, shortfall, ..FileStatus::default() });
         };
 
-        let mut status = FileStatus { is_exhaustive: watch.is_exhaustive, ..FileStatus::default() };
-        let others = watch
-            .checks
-            .iter()
-            .filter(|(agency, _)| *agency != key.agency && self.offers.get(agency).is_some());
-        let states = others
-            .map(|(agency, check)| (*agency, self.holder_state(agency, *check, listing.bytes)));
-        let mut counts = self.offers.counting(&key.agency);
-        for (agency, state) in states.chain(self.own_state(key).map(|state| (self.own, state))) {
-            match state {
-                // A leaf cannot be dialled, and only one holder on each host counts as a replica.
-                Ok(_) if !counts(&agency) => {}
-                Err(_) if self.offers.is_leaf(&agency) => {}
-                Ok(checked_at) => status.holders.push((agency, checked_at)),
-                Err(state) => {
-                    status.is_checking |= state == HolderState::Unchecked && agency != self.own;
-                    status.is_exhaustive &= state != HolderState::Unchecked;
-                    status.others.push((agency, state));
-                }
-            }
-        }
-
-        // The count is only as recent as the oldest audit behind it.
+        let mut status = self.classify_holders(key, watch, listing.bytes);
         let is_first_check = status.is_checking && status.holders.is_empty();
-        let oldest = status.holders.iter().map(|(_, at)| *at).min();
-        let replies = watch.checks.iter().filter_map(|(_, check)| check.map(|check| check.at));
-        let checked_at = oldest.or_else(|| replies.min()).unwrap_or(reviewed_at);
-        status.checked_at = if is_first_check { None } else { Some(checked_at) };
+        if !is_first_check {
+            // The count is only as recent as the oldest audit behind it.
+            let oldest_proof = status.holders.iter().map(|(_, passed_at)| *passed_at).min();
+            let reply_times =
+                watch.checks.iter().filter_map(|(_, check)| check.map(|check| check.at));
+            status.checked_at =
+                Some(oldest_proof.or_else(|| reply_times.min()).unwrap_or(reviewed_at));
+        }
         status.is_checking |= self.watches.is_due(key, self.now);
 
         let missing = REPLICAS_TARGET.saturating_sub(status.holders.len());
         status.shortfall = (missing > 0).then(|| Shortfall::of(missing, &status.others));
         Some(status)
+    }
+
+    /// Divides the audited agencies and this node into those that count as holders and the others.
+    fn classify_holders(&self, key: &FileKey, watch: &Watch, bytes: u64) -> FileStatus {
+        let audited = watch
+            .checks
+            .iter()
+            .filter(|(agency, _)| *agency != key.agency && self.offers.get(agency).is_some());
+        let audited_states =
+            audited.map(|(agency, check)| (*agency, self.holder_state(agency, *check, bytes)));
+        let own_state = self.own_state(key).map(|state| (self.own, state));
+
+        let mut status = FileStatus { is_exhaustive: watch.is_exhaustive, ..FileStatus::default() };
+        let mut counts_as_replica = self.offers.counting(&key.agency);
+        for (agency, state) in audited_states.chain(own_state) {
+            match state {
+                // A leaf cannot be dialled, and only one holder on each host counts as a replica.
+                Ok(_) if !counts_as_replica(&agency) => {}
+                Err(_) if self.offers.is_leaf(&agency) => {}
+                Ok(checked_at) => status.holders.push((agency, checked_at)),
+                Err(state) => {
+                    let is_unchecked = state == HolderState::Unchecked;
+                    status.is_checking |= is_unchecked && agency != self.own;
+                    status.is_exhaustive &= !is_unchecked;
+                    status.others.push((agency, state));
+                }
+            }
+        }
+        status
     }
 
     /// Returns when an agency passed its last audit of a file, or why it is not counted.
@@ -136,7 +147,7 @@ impl Planner {
     ) -> Result<Timestamp, HolderState> {
         let peer = self.peers.get(agency).ok_or(HolderState::Unchecked)?;
         // A wrong proof or piece voids all of the agency's earlier results.
-        if peer.failed_at.is_some_and(|failed| check.is_none_or(|check| check.at <= failed)) {
+        if peer.failed_at.is_some_and(|failed_at| check.is_none_or(|check| check.at <= failed_at)) {
             return Err(HolderState::FailedAudit);
         }
         if peer.away_since.is_some() {
@@ -149,9 +160,13 @@ impl Planner {
             Outcome::Unconfirmed => Err(HolderState::Unchecked),
             Outcome::Refused(state) => Err(state),
             Outcome::Fetching | Outcome::Unlisted => {
-                let is_due =
+                let is_within_promise =
                     check.promised_until(peer, bytes).is_some_and(|until| until > self.now);
-                Err(if is_due { HolderState::Fetching } else { HolderState::Unobtainable })
+                Err(if is_within_promise {
+                    HolderState::Fetching
+                } else {
+                    HolderState::Unobtainable
+                })
             }
         }
     }
@@ -165,20 +180,28 @@ impl Planner {
         let listing = self.listings.get(key)?;
         let reply = match self.copies.get(key) {
             Some(copy) if copy.state == State::Held => {
-                let is_recent = |at: &Timestamp| self.now.since(*at) <= 2 * self.timing.audit_every;
+                let is_recent = |checked_at: &Timestamp| {
+                    self.now.since(*checked_at) <= 2 * self.timing.audit_every
+                };
                 return Some(copy.checked_at.filter(is_recent).ok_or(HolderState::Unchecked));
             }
             Some(copy) if !copy.is_stored() => self.progress(copy),
             _ => {
-                self.offers.get(&self.own).filter(|offer| offer.accepts(&key.agency))?;
+                let is_candidate =
+                    self.offers.get(&self.own).is_some_and(|offer| offer.accepts(&key.agency));
+                if !is_candidate {
+                    return None;
+                }
                 self.refusal(key, &listing).unwrap_or(Reply::Absent)
             }
         };
-        Some(Err(match Outcome::of(&reply) {
+        // Without a held copy, this node's state follows from the reply that it would give to an audit.
+        let state = match Outcome::of(&reply) {
             Outcome::Refused(state) => state,
             Outcome::Passed | Outcome::Unconfirmed | Outcome::Fetching | Outcome::Unlisted => {
                 HolderState::Fetching
             }
-        }))
+        };
+        Some(Err(state))
     }
 }

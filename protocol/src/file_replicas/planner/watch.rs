@@ -59,6 +59,38 @@ pub(super) struct Check {
 }
 
 impl Check {
+    /// Returns the check for a new outcome, which carries on the history of the previous one.
+    pub(super) fn following(
+        previous: Option<Self>,
+        outcome: Outcome,
+        was_wanted: bool,
+        now: Timestamp,
+    ) -> Self {
+        let mut check = Self { outcome, at: now, since: now, was_wanted, losses: [None; 2] };
+        let Some(previous) = previous else { return check };
+
+        // The wait for the file goes on, unless the holder had it or is now asked for the first time.
+        let is_first_request = was_wanted && !previous.was_wanted;
+        if !previous.has_passed() && !is_first_request {
+            check.since = previous.since;
+        }
+
+        let lacks_file =
+            matches!(outcome, Outcome::Fetching | Outcome::Refused(HolderState::Absent));
+        let [latest_loss, _] = previous.losses;
+        check.losses = if previous.has_passed() && lacks_file {
+            [Some(now), latest_loss]
+        } else {
+            previous.losses
+        };
+        check
+    }
+
+    /// Returns whether the holder had the file when it last answered.
+    pub(super) const fn has_passed(&self) -> bool {
+        matches!(self.outcome, Outcome::Passed | Outcome::Unconfirmed)
+    }
+
     /// Returns whether the holder has recently lost the file twice. It may be deleting the file
     /// after each audit, and fetching it again for the next.
     pub(super) fn keeps_losing(&self, timing: &Timing) -> bool {
@@ -68,29 +100,33 @@ impl Check {
 
     /// Returns the time of the next request to the holder.
     pub(super) fn due(&self, schedule: &Schedule, peer: &Peer, timing: &Timing) -> Timestamp {
+        // The longer a holder has lacked the file, the less often it is asked.
         let waited = self.at.since(self.since);
-        let after = |wait: Duration, max: Duration| self.at.after(wait.min(max));
-        let has_broken_promise = || {
-            let promised_until = self.promised_until(peer, SHARED_FILE_BYTES_MAX);
-            promised_until.is_some_and(|until| until <= self.at)
-        };
+        let back_off =
+            |wait_min: Duration| self.at.after(waited.max(wait_min).min(timing.audit_every));
 
         let due = match self.outcome {
             Outcome::Passed => schedule.round_after(self.at, timing.audit_every),
             Outcome::Unconfirmed => self.at,
-            // Do not wait for a holder that has broken its promise, or that keeps losing the file.
-            Outcome::Fetching | Outcome::Unlisted
-                if self.keeps_losing(timing) || (waited >= HOUR && has_broken_promise()) =>
-            {
-                after(waited.max(timing.probe_every), timing.audit_every)
+            Outcome::Fetching | Outcome::Unlisted if self.is_unlikely_to_deliver(peer, timing) => {
+                back_off(timing.probe_every)
             }
             Outcome::Fetching | Outcome::Unlisted => {
                 let wait = waited.max(Duration::from_millis(512));
                 schedule.poll_after(self.at, wait.min(timing.probe_every))
             }
-            Outcome::Refused(_) => after(waited.max(timing.short_grace()), timing.audit_every),
+            Outcome::Refused(_) => back_off(timing.short_grace()),
         };
         peer.recheck_of(self.at).map_or(due, |recheck| recheck.min(due))
+    }
+
+    /// Returns whether a holder keeps losing the file, or has broken its promise to fetch it.
+    fn is_unlikely_to_deliver(&self, peer: &Peer, timing: &Timing) -> bool {
+        let has_waited_long = self.at.since(self.since) >= HOUR;
+        let promised_until = self.promised_until(peer, SHARED_FILE_BYTES_MAX);
+        let has_broken_promise =
+            has_waited_long && promised_until.is_some_and(|until| until <= self.at);
+        self.keeps_losing(timing) || has_broken_promise
     }
 
     /// Returns how long to wait for a holder that does not have the file yet. A long queue extends
@@ -100,8 +136,9 @@ impl Check {
         match self.outcome {
             Outcome::Unlisted => Some(self.since.after(5 * MINUTE)),
             Outcome::Fetching => {
-                let progress = peer.delivered_at.clamp(self.since, self.since.after(super::DAY));
-                Some(progress.after(patience))
+                let last_progress_at =
+                    peer.delivered_at.clamp(self.since, self.since.after(super::DAY));
+                Some(last_progress_at.after(patience))
             }
             Outcome::Passed | Outcome::Unconfirmed | Outcome::Refused(_) => None,
         }
@@ -216,12 +253,18 @@ impl Watches {
 
     /// Watches a file for a visitor.
     pub(super) fn inspect(&mut self, key: FileKey, now: Timestamp, until: Timestamp) {
-        self.request(key, now, until, |it| &mut it.inspected, |it| &mut it.inspected_until);
+        self.start_timed_watch(
+            key,
+            now,
+            until,
+            |it| &mut it.inspected,
+            |it| &mut it.inspected_until,
+        );
     }
 
     /// Watches a file that another holder wants this node to hold.
     pub(super) fn propose(&mut self, key: FileKey, now: Timestamp, until: Timestamp) {
-        self.request(key, now, until, |it| &mut it.proposed, |it| &mut it.proposed_until);
+        self.start_timed_watch(key, now, until, |it| &mut it.proposed, |it| &mut it.proposed_until);
         // A repeated request extends the watch, so that this node sees the same losses as the
         // sender.
         if let Some((watch, _)) = self.files.get_mut(&key) {
@@ -230,24 +273,25 @@ impl Watches {
     }
 
     /// Starts a request unless one is running, and ends the oldest if there are too many.
-    fn request(
+    fn start_timed_watch(
         &mut self,
         key: FileKey,
         now: Timestamp,
         until: Timestamp,
-        queue: fn(&mut Self) -> &mut VecDeque<FileKey>,
-        end: fn(&mut Watch) -> &mut Timestamp,
+        queue_of: fn(&mut Self) -> &mut VecDeque<FileKey>,
+        end_of: fn(&mut Watch) -> &mut Timestamp,
     ) {
-        if self.files.get_mut(&key).is_some_and(|(watch, _)| *end(watch) > now) {
+        let is_running = self.files.get_mut(&key).is_some_and(|(watch, _)| *end_of(watch) > now);
+        if is_running {
             return;
         }
-        if queue(self).len() >= REQUESTS_MAX
-            && let Some(oldest) = queue(self).pop_front()
+        if queue_of(self).len() >= REQUESTS_MAX
+            && let Some(oldest) = queue_of(self).pop_front()
             && let Some(watch) = self.review_if_watched(oldest, now)
         {
-            *end(watch) = now;
+            *end_of(watch) = now;
         }
-        queue(self).push_back(key);
-        *end(self.review(key, now)) = until;
+        queue_of(self).push_back(key);
+        *end_of(self.review(key, now)) = until;
     }
 }

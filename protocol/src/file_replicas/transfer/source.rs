@@ -102,6 +102,7 @@ impl Source {
 
     /// Records a request that brought nothing. Requests that fail together count once.
     pub(super) fn fail(&mut self, now: Timestamp) {
+        // Requests that fail together count once.
         if self.state == State::Holder && now < self.rests_until {
             return;
         }

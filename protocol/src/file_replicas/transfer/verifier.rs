@@ -104,12 +104,12 @@ impl Verifier {
         }
 
         // A file of one piece is checked against its hash directly, without fetched piece hashes.
-        let computed = self.is_one_piece().then(|| {
+        let computed_leaves = self.is_one_piece().then(|| {
             let mut leaves = Leaves::default();
             leaves.push(piece);
             leaves
         });
-        let Some(leaves) = computed.as_ref().or(self.leaves.as_deref()) else {
+        let Some(leaves) = computed_leaves.as_ref().or(self.leaves.as_deref()) else {
             return Verdict::Absent;
         };
         if !leaves.has(usize::try_from(number).unwrap_or(usize::MAX), piece, &self.file) {
@@ -118,9 +118,10 @@ impl Verifier {
 
         // These are the file's true bytes. If their length is wrong, the publisher has signed a
         // wrong size, and the source is not to blame.
-        let length = self.bytes.saturating_sub(u64::from(number) * PIECE_BYTES).min(PIECE_BYTES);
-        if u64::try_from(piece.len()) == Ok(length) {
-            Verdict::Piece(number, computed)
+        let expected_length =
+            self.bytes.saturating_sub(u64::from(number) * PIECE_BYTES).min(PIECE_BYTES);
+        if u64::try_from(piece.len()) == Ok(expected_length) {
+            Verdict::Piece(number, computed_leaves)
         } else {
             Verdict::Absent
         }

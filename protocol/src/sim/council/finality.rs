@@ -1,14 +1,17 @@
 //! The invariants that make decisions final, checked with the ledger's own count.
 
+use std::collections::BTreeSet;
+
 use super::lasting::in_force;
-use super::ledger::{MemberState, Supporters, expected};
+use super::ledger::{MemberState, Supporters, expected, severity};
 use super::{Run, Simulation};
 use crate::federation::charter::Charter;
 use crate::federation::decision::{Decision, Motion};
 use crate::federation::keeping::RENEWAL;
+use crate::id::MotionId;
 
 /// Returns the generation, standing and quota that these decisions give a founder or member.
-fn state(decisions: &[&Motion]) -> MemberState {
+fn state_after(decisions: &[&Motion]) -> MemberState {
     expected(None, decisions, u64::MAX, &Supporters::new())
 }
 
@@ -23,82 +26,103 @@ impl Simulation {
         let Some(lasting) = &self.lasting else { return Ok(()) };
         let node = self.node(0);
         let decided = in_force(node);
-        for (agency, _) in node.members() {
-            let about = self
-                .ledger
-                .motions()
-                .values()
-                .filter(|motion| motion.statement().decision.agency() == Some(*agency));
-            let (renamings, others): (Vec<&Motion>, Vec<&Motion>) =
-                about.partition(|motion| lasting.renamings.contains(&motion.id()));
-            let in_force: Vec<&Motion> =
-                others.iter().copied().filter(|motion| decided.contains(&motion.id())).collect();
 
-            for renaming in renamings.iter().filter(|motion| decided.contains(&motion.id())) {
-                let (_, severity, quota) = state(&[in_force.as_slice(), &[renaming]].concat());
-                let (_, severity_without, quota_without) = state(&in_force);
-                let is_same = severity == severity_without && quota == quota_without;
-                self.require(
-                    is_same,
-                    &format!("a new card changes nothing else: {}", renaming.id().short()),
-                    0,
-                )?;
-            }
+        for (agency, _) in node.members() {
+            let motions = self.ledger.motions().values();
+            let about_agency =
+                motions.filter(|motion| motion.statement().decision.agency() == Some(*agency));
+            let (renamings, others): (Vec<&Motion>, Vec<&Motion>) =
+                about_agency.partition(|motion| lasting.renamings.contains(&motion.id()));
+            self.check_renamings(&renamings, &others, &decided)?;
 
             for (council, _) in node.charters() {
-                let has_honest_quorum = |motion: &&Motion| {
-                    motion.statement().reason != RENEWAL
-                        && motion.statement().charter == council.id()
-                        && self.honest_support(motion, council)
-                            >= self.ledger.needed(&motion.statement().decision, council)
-                };
-                let motions = others.iter().chain(&renamings).copied();
-                self.check_order(&motions.filter(has_honest_quorum).collect::<Vec<_>>())?;
+                let mut honestly_decided = [others.as_slice(), &renamings].concat();
+                honestly_decided.retain(|motion| self.has_honest_quorum(motion, council));
+                self.check_order(&honestly_decided)?;
             }
         }
-
         node.charters().try_for_each(|(council, _)| self.check_one_successor(council))
+    }
+
+    /// Checks that no new card in force changes the standing or the quota that the other motions give.
+    fn check_renamings(
+        &self,
+        renamings: &[&Motion],
+        others: &[&Motion],
+        decided: &BTreeSet<MotionId>,
+    ) -> Run {
+        let is_decided = |motion: &&Motion| decided.contains(&motion.id());
+        let others_in_force: Vec<&Motion> = others.iter().copied().filter(is_decided).collect();
+
+        for renaming in renamings.iter().copied().filter(is_decided) {
+            let (_, severity, quota) =
+                state_after(&[others_in_force.as_slice(), &[renaming]].concat());
+            let (_, severity_without, quota_without) = state_after(&others_in_force);
+            let is_same = severity == severity_without && quota == quota_without;
+            self.require(
+                is_same,
+                &format!("a new card changes nothing else: {}", renaming.id().short()),
+                0,
+            )?;
+        }
+        Ok(())
+    }
+
+    /// Returns whether the honest seats of `council` alone have passed a person's motion.
+    fn has_honest_quorum(&self, motion: &Motion, council: &Charter) -> bool {
+        let statement = motion.statement();
+        if statement.reason == RENEWAL || statement.charter != council.id() {
+            return false;
+        }
+        self.honest_support(motion, council) >= self.ledger.needed(&statement.decision, council)
     }
 
     /// Checks that of two decisions by honest seats, the older does not undo the newer.
     fn check_order(&self, decided: &[&Motion]) -> Run {
-        use Decision::{Admit, Quota, Revoke, Suspend};
-        for (old, new) in decided.iter().flat_map(|old| decided.iter().map(move |new| (old, new))) {
-            let (_, alone, _) = state(&[new]);
-            let (_, together, _) = state(&[old, new]);
-            let is_reversed = match (&old.statement().decision, &new.statement().decision) {
-                (_, Suspend { .. }) => together == 0,
-                (_, Revoke { .. }) => together != alone,
-                (
-                    Admit { generation, card },
-                    Admit { generation: new_generation, card: theirs },
-                ) => {
-                    generation == new_generation
-                        && old.id() > new.id()
-                        && !card.has_same_details(theirs)
+        for old in decided {
+            for new in decided {
+                if old.statement().issued_at < new.statement().issued_at && self.undoes(old, new) {
+                    let what = format!(
+                        "no late vote reverses a decision: {} and {}",
+                        old.id().short(),
+                        new.id().short()
+                    );
+                    return self.require(false, &what, 0);
                 }
-                (_, Admit { .. }) => together != alone && !self.node(0).is_new_card(new),
-                (
-                    Quota { generation, serial, records_max, .. },
-                    Quota { generation: new_generation, serial: next, records_max: theirs, .. },
-                ) => {
-                    generation == new_generation
-                        && records_max != theirs
-                        && (serial, records_max) > (next, theirs)
-                }
-                _ => false,
-            };
-
-            if is_reversed && old.statement().issued_at < new.statement().issued_at {
-                let what = format!(
-                    "no late vote reverses a decision: {} and {}",
-                    old.id().short(),
-                    new.id().short()
-                );
-                return self.require(false, &what, 0);
             }
         }
         Ok(())
+    }
+
+    /// Returns whether `new` loses its effect if `old` is in force too.
+    fn undoes(&self, old: &Motion, new: &Motion) -> bool {
+        use Decision::{Admit, Quota, Revoke, Suspend};
+        let (_, severity_alone, _) = state_after(&[new]);
+        let (_, severity_together, _) = state_after(&[old, new]);
+
+        match (&old.statement().decision, &new.statement().decision) {
+            (_, Suspend { .. }) => severity_together == severity::NONE,
+            (_, Revoke { .. }) => severity_together != severity_alone,
+            // Between two cards of one generation, the greater id wins.
+            (Admit { generation, card }, Admit { generation: new_generation, card: new_card }) => {
+                generation == new_generation
+                    && old.id() > new.id()
+                    && !card.has_same_details(new_card)
+            }
+            (_, Admit { .. }) => {
+                severity_together != severity_alone && !self.node(0).is_new_card(new)
+            }
+            (
+                Quota { generation, serial, records_max, .. },
+                Quota {
+                    generation: new_generation, serial: new_serial, records_max: new_max, ..
+                },
+            ) => {
+                let old_prevails = (serial, records_max) > (new_serial, new_max);
+                generation == new_generation && records_max != new_max && old_prevails
+            }
+            _ => false,
+        }
     }
 
     /// Checks that the dishonest seats could not pass two successors, however they voted later.

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::ledger::NodeActs;
 use super::records::DISPUTED;
-use super::{NODES, Run, Sender, Simulation, Violation, lacking};
+use super::{NODES, Run, Sender, Simulation, Violation, acts_missing_at};
 use crate::federation::act::kind;
 use crate::federation::card::Card;
 use crate::federation::charter::{Charter, CharterStatement, LASTING_RULES_MARK};
@@ -60,7 +60,7 @@ impl Simulation {
         if holds {
             Ok(())
         } else {
-            Err(self.broken(Violation::Miscounted, format!("{invariant}, at node {index}")))
+            Err(self.failure(Violation::Miscounted, format!("{invariant}, at node {index}")))
         }
     }
 
@@ -84,7 +84,7 @@ impl Simulation {
         }
 
         let index = self.index(NODES);
-        self.close(index)?;
+        self.sign_closings(index)?;
         self.publish();
         self.sign_routine_acts(index)?;
 
@@ -107,11 +107,12 @@ impl Simulation {
 
     /// Signs the closings that a seat owes, and checks that they keep every decision in force from
     /// an earlier council that no charter lists.
-    fn close(&mut self, index: usize) -> Run {
+    fn sign_closings(&mut self, index: usize) -> Run {
         let node = self.node(index);
         let keys =
             node.charters().filter_map(|(charter, _)| self.people.get(index)?.key_on(charter));
         let closings: Vec<Vec<u8>> = keys.filter_map(|key| node.sign_due_closing(key)).collect();
+        // A closing must keep the decisions of earlier councils that no charter has carried over.
         let listed = node.charters().flat_map(|(charter, _)| charter.statement().carried.clone());
         let mut owed = &in_force(node) - &listed.collect();
         owed.retain(|id| {
@@ -138,7 +139,7 @@ impl Simulation {
                 && state.motion.statement().reason.is_empty()
         });
         let Some(id) = own_motion.map(|state| state.motion.id()) else { return Ok(()) };
-        let vote = self.voted(key, id, false);
+        let vote = self.vote_against(key, id);
         self.submit_acts(index, &[vote])?;
         self.require(
             self.node(index).outcome(&id) == Some(Outcome::Withdrawn),
@@ -149,9 +150,9 @@ impl Simulation {
 
     /// Proposes a member's new card, whatever else is open about that member.
     fn rename(&mut self, index: usize, key: &SecretKey) -> Run {
-        let among = if self.per_mille(500) { DISPUTED } else { self.people.len() };
-        let about = self.index(among);
-        let decision = self.people.get(about).and_then(|person| {
+        let candidates = if self.per_mille(500) { DISPUTED } else { self.people.len() };
+        let person_index = self.index(candidates);
+        let decision = self.people.get(person_index).and_then(|person| {
             let member = self.node(index).member(&person.id());
             let generation =
                 member.filter(|member| member.standing != Standing::Resigned)?.generation;
@@ -184,9 +185,9 @@ impl Simulation {
     /// which has its later acts.
     fn restore(&mut self, index: usize) -> Run {
         let peer = (index + 1) % NODES;
-        let present = self.node(index).clone();
+        let current_state = self.node(index).clone();
         let backup =
-            self.lasting.as_mut().and_then(|lasting| lasting.backups.insert(index, present));
+            self.lasting.as_mut().and_then(|lasting| lasting.backups.insert(index, current_state));
         let Some(backup) = backup else { return Ok(()) };
         if self.floods {
             return Ok(());
@@ -194,29 +195,29 @@ impl Simulation {
 
         self.exchange(index, peer)?;
         self.note(|_| format!("node {index} is restored from a backup"));
-        let missed = lacking(self.node(peer), &backup);
+        let missed = acts_missing_at(self.node(peer), &backup);
         if let Some(node) = self.nodes.get_mut(index) {
             *node = backup;
         }
-        self.give(Sender::Node(peer), index, &missed)
+        self.deliver_acts(Sender::Node(peer), index, &missed)
     }
 
     /// Gives a seat a new key twice: without a recovery, which must not count, and then with one.
-    fn lose_key(&mut self, index: usize, lost: &SecretKey) -> Run {
+    fn lose_key(&mut self, index: usize, lost_key: &SecretKey) -> Run {
         for recovers in [false, true] {
             let person = self.people.get(index).filter(|person| {
-                person.seat(0).key == lost.public() && person.key_on(&self.first).is_some()
+                person.seat(0).key == lost_key.public() && person.key_on(&self.first).is_some()
             });
-            let new = person.and_then(|person| {
+            let replacement = person.and_then(|person| {
                 person.new_council_key((self.seed, index), recovers, self.now())
             });
-            let Some((key, card)) = new else { return Ok(()) };
+            let Some((key, card)) = replacement else { return Ok(()) };
             self.submit_acts(index, &[[&[kind::RECOVERED_SEAT], card.bytes()].concat()])?;
             self.note(|_| format!("seat {index} has a new key; by a recovery: {recovers}"));
 
             let has_seat = self.node(index).seat_of(&self.first, &key.public()).is_some();
             self.require(has_seat == recovers, "only a recovery replaces a key", index)?;
-            self.ledger.replaced.insert(*key.public().as_bytes(), *lost.public().as_bytes());
+            self.ledger.replaced.insert(*key.public().as_bytes(), *lost_key.public().as_bytes());
             self.ledger.recoveries.insert(*key.public().as_bytes(), (card.id(), self.now()));
             if let Some(person) = self.people.get_mut(index) {
                 person.recovered = recovers.then_some(key);
@@ -239,9 +240,9 @@ impl Simulation {
             return Ok(());
         };
         for generation in (100..).take(MOTIONS_PER_SEAT_MAX + 1) {
-            let motion = self.moved(key, council, Decision::Suspend { agency, generation });
+            let motion = self.sign_motion(key, council, Decision::Suspend { agency, generation });
             let id = motion.id();
-            let acts = [Act::Motion(motion).encode(), self.voted(key, id, false)];
+            let acts = [Act::Motion(motion).encode(), self.vote_against(key, id)];
             self.submit_acts(index, &acts)?;
             self.require(self.node(index).motion(&id).is_some(), "no motion is dropped", index)?;
         }
@@ -254,62 +255,74 @@ impl Simulation {
         let (Some(old), Some(heir)) = (node.charter().cloned(), self.people.last()) else {
             return Ok(());
         };
+        let agency = heir.id();
         let Some(new) = self.successor(&old, vec![heir.seat(0)], node.to_carry(), "") else {
             return Ok(());
         };
 
-        let seat_keys = |charter: &Charter| -> Vec<SecretKey> {
-            let seats = charter.statement().seats.iter();
-            seats
-                .filter_map(|seat| self.people.iter().find_map(|person| person.key(&seat.key)))
-                .cloned()
-                .collect()
-        };
-        let agency = heir.id();
-        let old_keys = seat_keys(&old);
         // The seats that the amendment does not need are away.
+        let old_keys = self.secret_keys_of(&old);
         let present = old_keys.iter().take(old.statement().thresholds.amend.into()).cloned();
-        let all_keys: Vec<SecretKey> = present.chain(seat_keys(&new)).collect();
+        let amending_keys: Vec<SecretKey> = present.chain(self.secret_keys_of(&new)).collect();
 
         // These acts never reach the federation, so the ledger must not offer them to plotters.
         let ledger = core::mem::take(&mut self.ledger);
         let trace = self.trace.take();
+
         // A seat proposes this in time, but the others vote for it only after the closing.
-        let pending = old_keys
-            .first()
-            .map(|key| self.moved(key, &old, Decision::Suspend { agency, generation: 2 }));
         let pending =
-            pending.filter(|motion| node.take(&[Act::Motion(motion.clone()).encode()]).is_ok());
+            self.move_on(&mut node, &old_keys, &old, Decision::Suspend { agency, generation: 2 });
+        let amendment = self.decide_on(&mut node, &amending_keys, &old, Decision::Amend(new));
+        let late_decision = Decision::Suspend { agency, generation: 1 };
+        let late =
+            amendment.and_then(|_| self.decide_on(&mut node, &old_keys, &old, late_decision));
 
-        let mut decide = |keys: &[SecretKey], decision| {
-            let motion = self.moved(keys.first()?, &old, decision);
-            let id = motion.id();
-            let mut acts = vec![Act::Motion(motion).encode()];
-            acts.extend(keys.iter().map(|key| self.voted(key, id, true)));
-            node.take(&acts).ok()?;
-            let closings: Vec<_> =
-                keys.iter().filter_map(|key| node.sign_due_closing(key)).collect();
-            node.take(&closings).ok()?;
-            Some(id)
-        };
-        let late = decide(&all_keys, Decision::Amend(new))
-            .and_then(|_| decide(&old_keys, Decision::Suspend { agency, generation: 1 }));
-
-        let late_votes: Vec<Vec<u8>> = match &pending {
-            Some(motion) => old_keys.iter().map(|key| self.voted(key, motion.id(), true)).collect(),
-            None => Vec::new(),
-        };
+        let late_votes: Vec<Vec<u8>> = pending
+            .map_or_default(|id| old_keys.iter().map(|key| self.vote_for(key, id)).collect());
         let stays_closed = node.take(&late_votes).is_ok()
-            && pending.is_none_or(|motion| !in_force(&node).contains(&motion.id()));
+            && pending.is_none_or(|id| !in_force(&node).contains(&id));
         self.ledger = ledger;
         self.trace = trace;
 
-        self.require(
-            late.is_some_and(|id| !in_force(&node).contains(&id)),
-            "a closed council decides nothing",
-            index,
-        )?;
+        let is_late_decision_void = late.is_some_and(|id| !in_force(&node).contains(&id));
+        self.require(is_late_decision_void, "a closed council decides nothing", index)?;
         self.require(stays_closed, "an expired motion stays closed", index)
+    }
+
+    fn secret_keys_of(&self, charter: &Charter) -> Vec<SecretKey> {
+        let secret_key = |public| self.people.iter().find_map(|person| person.key(public));
+        charter.statement().seats.iter().filter_map(|seat| secret_key(&seat.key)).cloned().collect()
+    }
+
+    /// Moves a decision on `node` alone, with the first of these keys.
+    fn move_on(
+        &mut self,
+        node: &mut Federation,
+        keys: &[SecretKey],
+        council: &Charter,
+        decision: Decision,
+    ) -> Option<MotionId> {
+        let motion = self.sign_motion(keys.first()?, council, decision);
+        let id = motion.id();
+        node.take(&[Act::Motion(motion).encode()]).ok()?;
+        Some(id)
+    }
+
+    /// Passes a decision on `node` alone with these keys, and signs the closings that they then owe.
+    fn decide_on(
+        &mut self,
+        node: &mut Federation,
+        keys: &[SecretKey],
+        council: &Charter,
+        decision: Decision,
+    ) -> Option<MotionId> {
+        let motion = self.sign_motion(keys.first()?, council, decision);
+        let id = motion.id();
+        node.take(&self.with_votes(motion, keys)).ok()?;
+
+        let closings: Vec<_> = keys.iter().filter_map(|key| node.sign_due_closing(key)).collect();
+        node.take(&closings).ok()?;
+        Some(id)
     }
 
     /// Checks the invariants at a node whose acts have changed.
@@ -319,48 +332,61 @@ impl Simulation {
         };
         let Some(council) = node.charter() else { return Ok(()) };
 
-        let now = in_force(node);
-        let before = lasting.in_force.insert(index, now.clone()).unwrap_or_default();
-        for ended in before.difference(&now).filter_map(|id| self.ledger.motions().get(id)) {
-            self.require(
-                !NodeActs::of(node, &self.ledger).is_in_force(ended),
-                "a decision lasts",
-                index,
-            )?;
+        let in_force_now = in_force(node);
+        let in_force_before =
+            lasting.in_force.insert(index, in_force_now.clone()).unwrap_or_default();
+        for ended in
+            in_force_before.difference(&in_force_now).filter_map(|id| self.ledger.motions().get(id))
+        {
+            let should_be_in_force = NodeActs::of(node, &self.ledger).is_in_force(ended);
+            self.require(!should_be_in_force, "a decision lasts", index)?;
         }
 
         let terms = council.statement();
+        let can_amend_without_one =
+            terms.seats.len().saturating_sub(1) >= terms.thresholds.amend.into();
+        let is_reported = node.survives_a_lost_seat() == can_amend_without_one;
+        self.require(is_reported, "a fragile council is reported", index)?;
+
         let motions = node.motions();
-        let can_amend = terms.seats.iter().skip(1).count() >= terms.thresholds.amend.into();
-        self.require(
-            node.survives_a_lost_seat() == can_amend,
-            "a fragile council is reported",
-            index,
-        )?;
+        self.check_outcomes(index, council, &motions)?;
+        self.check_one_supported_successor(index, council, &motions)
+    }
 
-        for state in &motions {
-            let outcome = node.outcome(&state.motion.id());
-            self.require(
-                outcome != Some(Outcome::Open) || state.council.id() == council.id(),
-                "motions close",
-                index,
-            )?;
-            self.require(
-                outcome != Some(Outcome::Passed) || has_effect(node, state),
-                "the effect is shown",
-                index,
-            )?;
+    fn check_outcomes(&self, index: usize, council: &Charter, motions: &[MotionState<'_>]) -> Run {
+        let node = self.node(index);
+        for state in motions {
+            match node.outcome(&state.motion.id()) {
+                Some(Outcome::Open) => {
+                    self.require(state.council.id() == council.id(), "motions close", index)?;
+                }
+                Some(Outcome::Passed) => {
+                    self.require(has_effect(node, state), "the effect is shown", index)?;
+                }
+                _ => {}
+            }
         }
+        Ok(())
+    }
 
-        let own = self.people.get(index).map(|person| person.agency.id());
-        let supported = motions.iter().filter(|state| {
-            state.progress == Progress::Open
-                && state.needed_of_next.is_some()
-                && state.seats_for.iter().any(|(seat, _)| Some(seat.agency) == own)
+    fn check_one_supported_successor(
+        &self,
+        index: usize,
+        council: &Charter,
+        motions: &[MotionState<'_>],
+    ) -> Run {
+        let own_agency = self.people.get(index).map(|person| person.agency.id());
+        let supported_amendments = motions.iter().filter(|state| {
+            let is_open_amendment =
+                state.progress == Progress::Open && state.needed_of_next.is_some();
+            is_open_amendment
+                && state.seats_for.iter().any(|(seat, _)| Some(seat.agency) == own_agency)
         });
+
         // A dishonest seat can reopen a rejected amendment by changing its vote.
-        let uncontested = supported.filter(|state| {
-            terms.seats.iter().all(|seat| node.signed_at(state.motion, &seat.key, false).is_none())
+        let uncontested = supported_amendments.filter(|state| {
+            let has_opposed = |key| self.node(index).signed_at(state.motion, key, false).is_some();
+            !council.statement().seats.iter().any(|seat| has_opposed(&seat.key))
         });
         self.require(uncontested.count() <= 1, "a seat supports one successor", index)
     }

@@ -7,7 +7,7 @@ use super::Violation;
 use crate::federation::act::kind;
 use crate::federation::card::Card;
 use crate::federation::charter::Charter;
-use crate::federation::decision::{Decision, Disposition, Motion, Vote};
+use crate::federation::decision::{Decision, Motion, Vote};
 use crate::federation::succession::Closing;
 use crate::federation::{Act, Federation, Member, Standing};
 use crate::id::{AgencyId, CharterId, MotionId};
@@ -117,8 +117,8 @@ impl Ledger {
         };
 
         let founding = MotionId::founding(&first.id());
-        let founders = count(&self.supporters, founding, first);
-        enough(founders, first.statement().seats.len(), "the founding")?;
+        let founders = supporting_seats(&self.supporters, founding, first);
+        require_votes(founders, first.statement().seats.len(), "the founding")?;
         for ((old, _), (new, amendment)) in chain.iter().zip(chain.iter().skip(1)) {
             self.check_amendment(old, new, *amendment)?;
         }
@@ -144,32 +144,43 @@ impl Ledger {
         self.motions.get(&id).ok_or_else(unknown)
     }
 
-    fn check_amendment(&self, old: &Charter, new: &Charter, by: Option<MotionId>) -> Checked {
+    fn check_amendment(
+        &self,
+        old: &Charter,
+        new: &Charter,
+        amendment: Option<MotionId>,
+    ) -> Checked {
         let unfounded = || Broken(Violation::Forged, "a later charter without a motion".to_owned());
-        let motion = self.known(by.ok_or_else(unfounded)?)?;
+        let motion = self.known(amendment.ok_or_else(unfounded)?)?;
         let proposes_new = matches!(&motion.statement().decision, Decision::Amend(proposed) if proposed.id() == new.id());
         if !proposes_new || motion.statement().charter != old.id() {
             return Err(Broken(Violation::Forged, format!("{} is no such motion", motion.id())));
         }
         for council in [old, new] {
             let needed = usize::from(council.statement().thresholds.amend);
-            let votes = count(&self.supporters, motion.id(), council);
-            enough(votes, needed, &format!("charter {}", new.statement().number))?;
+            let votes = supporting_seats(&self.supporters, motion.id(), council);
+            require_votes(votes, needed, &format!("charter {}", new.statement().number))?;
         }
         Ok(())
     }
 
-    fn check_decision(&self, by: MotionId, chain: &[&Charter]) -> Checked<&Motion> {
-        let motion = self.known(by)?;
-        let at = chain.iter().position(|charter| charter.id() == motion.statement().charter);
-        let stray = || Broken(Violation::Forged, format!("{by} was put to no council in force"));
-        let at = at.ok_or_else(stray)?;
-        let council = chain.get(at).ok_or_else(stray)?;
+    fn check_decision(&self, id: MotionId, chain: &[&Charter]) -> Checked<&Motion> {
+        let motion = self.known(id)?;
+        let council_index =
+            chain.iter().position(|charter| charter.id() == motion.statement().charter);
+        let no_council =
+            || Broken(Violation::Forged, format!("{id} was put to no council in force"));
+        let council_index = council_index.ok_or_else(no_council)?;
+        let council = chain.get(council_index).ok_or_else(no_council)?;
         let needed = self.needed(&motion.statement().decision, council);
-        enough(count(&self.supporters, by, council), needed, &format!("decision {by}"))?;
-        match chain.get(at + 1) {
-            Some(next) if self.lasting.is_none() && !next.statement().carried.contains(&by) => {
-                Err(Broken(Violation::NotCarried, format!("{by} ended with its council")))
+        require_votes(
+            supporting_seats(&self.supporters, id, council),
+            needed,
+            &format!("decision {id}"),
+        )?;
+        match chain.get(council_index + 1) {
+            Some(next) if self.lasting.is_none() && !next.statement().carried.contains(&id) => {
+                Err(Broken(Violation::NotCarried, format!("{id} ended with its council")))
             }
             _ => Ok(motion),
         }
@@ -187,29 +198,30 @@ pub(super) struct NodeActs<'a> {
 
 /// Recounts the acts that a node holds, and compares the result with the node's.
 pub(super) fn recount(node: &Federation, ledger: &Ledger) -> Checked {
-    let held = NodeActs::of(node, ledger);
-    let Some((first, last)) = held.chain.first().zip(held.chain.last()) else { return Ok(()) };
-    let wrong = |what: String| Err(Broken(Violation::Miscounted, what));
-    if let Some(next) = held.motions.iter().find_map(|motion| held.succeeds(motion, last)) {
-        return wrong(format!("charter {} is not in force", next.id()));
+    let acts = NodeActs::of(node, ledger);
+    let (Some(first), Some(last)) = (acts.chain.first(), acts.chain.last()) else { return Ok(()) };
+    let miscounted = |what: String| Err(Broken(Violation::Miscounted, what));
+    if let Some(next) = acts.motions.iter().find_map(|motion| acts.approved_successor(motion, last))
+    {
+        return miscounted(format!("charter {} is not in force", next.id()));
     }
 
     let in_force: Vec<&Motion> =
-        held.motions.iter().filter(|motion| held.is_in_force(motion)).collect();
+        acts.motions.iter().filter(|motion| acts.is_in_force(motion)).collect();
     let founders = &first.statement().founders;
     let mut agencies: BTreeSet<AgencyId> = founders.iter().map(Card::id).collect();
     agencies.extend(in_force.iter().filter_map(|motion| motion.admitted()).map(Card::id));
     if !agencies.iter().eq(node.members().map(|(agency, _)| agency)) {
-        return wrong("other members".to_owned());
+        return miscounted("other members".to_owned());
     }
 
     for (agency, member) in node.members() {
         let is_about = |motion: &&&Motion| motion.statement().decision.agency() == Some(*agency);
         let about: Vec<&Motion> = in_force.iter().filter(is_about).copied().collect();
         let founder = founders.iter().find(|card| card.id() == *agency);
-        let expected = expected(founder, &about, last.statement().records_max, &held.supporters);
-        if expected != seen(member) {
-            return wrong(format!("{agency} is {:?}, not {expected:?}", seen(member)));
+        let expected = expected(founder, &about, last.statement().records_max, &acts.supporters);
+        if expected != actual_state(member) {
+            return miscounted(format!("{agency} is {:?}, not {expected:?}", actual_state(member)));
         }
     }
     Ok(())
@@ -221,12 +233,12 @@ impl<'a> NodeActs<'a> {
         let mut motions = Vec::new();
         let mut supporters = Supporters::new();
         for act in node.acts() {
-            let (motion, by) = match &act {
+            let (motion, signer) = match &act {
                 Act::Motion(motion) => (motion.id(), *motion.mover().as_bytes()),
                 Act::Vote(vote) if vote.is_for() => (vote.motion(), *vote.voter().as_bytes()),
                 Act::Vote(_) | Act::Charter(_) => continue,
             };
-            supporters.entry(motion).or_default().extend(ledger.seat_keys(&by, &chain));
+            supporters.entry(motion).or_default().extend(ledger.seat_keys(&signer, &chain));
             if let Act::Motion(motion) = act {
                 motions.push(motion);
             }
@@ -240,11 +252,11 @@ impl<'a> NodeActs<'a> {
     }
 
     /// Returns the charter that a motion proposes, if it has the votes to succeed `last`.
-    fn succeeds<'b>(&self, motion: &'b Motion, last: &Charter) -> Option<&'b Charter> {
+    fn approved_successor<'b>(&self, motion: &'b Motion, last: &Charter) -> Option<&'b Charter> {
         let Decision::Amend(next) = &motion.statement().decision else { return None };
         let agreed = |council: &Charter| {
             let needed = usize::from(council.statement().thresholds.amend);
-            count(&self.supporters, motion.id(), council) >= needed
+            supporting_seats(&self.supporters, motion.id(), council) >= needed
         };
         let follows = motion.statement().charter == last.id();
         (follows && agreed(last) && agreed(next)).then_some(next)
@@ -252,40 +264,48 @@ impl<'a> NodeActs<'a> {
 
     pub(super) fn is_in_force(&self, motion: &Motion) -> bool {
         let mut charters = self.chain.iter().enumerate();
-        let Some((at, council)) =
+        let Some((council_index, council)) =
             charters.find(|(_, charter)| charter.id() == motion.statement().charter)
         else {
             return false;
         };
-
-        let id = motion.id();
-        let passes = |charter: &Charter| {
-            count(&self.supporters, id, charter)
-                >= self.ledger.needed(&motion.statement().decision, charter)
-        };
-        let lists = |charter: &&Charter| charter.statement().carried.contains(&id);
-        if self.ledger.lasting.is_none() {
-            return passes(council) && self.chain.get(at + 1).is_none_or(lists);
+        if !self.passes_in(motion, council) {
+            return false;
         }
 
-        // A succession ends the decision only if the new council has not passed it, and both
-        // councils have enough closings that omit it.
-        let ends = |(old, new): (&&Charter, &&Charter)| {
-            let omitting = self
-                .closings
-                .iter()
-                .filter(|closing| closing.charter == new.id() && !closing.kept.contains(&id));
-            let signers = omitting
-                .flat_map(|closing| self.ledger.seat_keys(closing.signer.as_bytes(), &self.chain));
-            let closers = Supporters::from([(id, signers.collect())]);
-            let has_closed = |charter: &Charter| {
-                count(&closers, id, charter) >= usize::from(charter.statement().thresholds.amend)
-            };
-            !passes(new) && has_closed(old) && has_closed(new)
-        };
+        let carries_motion =
+            |charter: &&Charter| charter.statement().carried.contains(&motion.id());
+        if self.ledger.lasting.is_none() {
+            return self.chain.get(council_index + 1).is_none_or(carries_motion);
+        }
+        let mut successions = self.chain.iter().zip(self.chain.iter().skip(1)).skip(council_index);
+        self.chain.iter().any(carries_motion)
+            || !successions.any(|(old, new)| self.succession_ends(motion, old, new))
+    }
 
-        let mut successions = self.chain.iter().zip(self.chain.iter().skip(1)).skip(at);
-        passes(council) && (self.chain.iter().any(lists) || !successions.any(ends))
+    fn passes_in(&self, motion: &Motion, council: &Charter) -> bool {
+        let needed = self.ledger.needed(&motion.statement().decision, council);
+        supporting_seats(&self.supporters, motion.id(), council) >= needed
+    }
+
+    /// A succession ends a decision only if the new council has not passed it, and both councils have
+    /// enough closings that omit it.
+    fn succession_ends(&self, motion: &Motion, old: &Charter, new: &Charter) -> bool {
+        let id = motion.id();
+        let omitting = self
+            .closings
+            .iter()
+            .filter(|closing| closing.charter == new.id() && !closing.kept.contains(&id));
+        let signers = omitting
+            .flat_map(|closing| self.ledger.seat_keys(closing.signer.as_bytes(), &self.chain));
+
+        // The signers are counted by seat, as if they supported the motion.
+        let closers = Supporters::from([(id, signers.collect())]);
+        let has_closed = |charter: &Charter| {
+            supporting_seats(&closers, id, charter)
+                >= usize::from(charter.statement().thresholds.amend)
+        };
+        !self.passes_in(motion, new) && has_closed(old) && has_closed(new)
     }
 }
 
@@ -295,84 +315,104 @@ fn has_resigned(supporters: &Supporters, card: &Card) -> bool {
     by.is_some_and(|by| by.contains(card.statement().council_key.as_bytes()))
 }
 
+/// How far a member has lost its standing, in ascending order.
+pub(super) mod severity {
+    use crate::federation::decision::Disposition;
+
+    pub(in crate::sim::council) const NONE: u8 = 0;
+    pub(super) const SUSPENDED: u8 = 1;
+    pub(super) const RESIGNED: u8 = 2;
+
+    pub(super) const fn of_revocation(disposition: Disposition) -> u8 {
+        match disposition {
+            Disposition::Keep => 3,
+            Disposition::Hide => 4,
+            Disposition::Purge => 5,
+        }
+    }
+}
+
 /// A member's generation, the severity of its suspension or revocation, and its quota.
 pub(super) type MemberState = (u32, u8, u64);
 
-fn seen(member: &Member) -> MemberState {
-    let harshness = match &member.standing {
-        Standing::Member => 0,
-        Standing::Suspended => 1,
-        Standing::Resigned => 2,
-        Standing::Revoked { disposition: Disposition::Keep, .. } => 3,
-        Standing::Revoked { disposition: Disposition::Hide, .. } => 4,
-        Standing::Revoked { disposition: Disposition::Purge, .. } => 5,
+fn actual_state(member: &Member) -> MemberState {
+    let severity = match &member.standing {
+        Standing::Member => severity::NONE,
+        Standing::Suspended => severity::SUSPENDED,
+        Standing::Resigned => severity::RESIGNED,
+        Standing::Revoked { disposition, .. } => severity::of_revocation(*disposition),
     };
-    (member.generation, harshness, member.records_max)
+    (member.generation, severity, member.records_max)
 }
 
 /// Computes an agency's expected state from the council's decisions and its own resignation.
 pub(super) fn expected(
     founder: Option<&Card>,
-    about: &[&Motion],
-    usual: u64,
+    decisions: &[&Motion],
+    default_quota: u64,
     supporters: &Supporters,
 ) -> MemberState {
-    // The most severe decision in the highest generation prevails, even if that generation has no
-    // admission.
-    let mut ending = (0, 0);
-    let mut quota = None;
-    let admissions = about.iter().filter_map(|motion| {
+    let admission = last_admission(founder, decisions);
+    let generation = admission.map_or(0, |(generation, _)| generation);
+
+    let mut severity = decided_severity(decisions, generation);
+    if admission.is_some_and(|(_, card)| has_resigned(supporters, card)) {
+        severity = severity.max(severity::RESIGNED);
+    }
+    (generation, severity, decided_quota(decisions, generation).unwrap_or(default_quota))
+}
+
+/// Returns the generation and the card of the prevailing admission. A founder's generation is 0.
+fn last_admission<'a>(
+    founder: Option<&'a Card>,
+    decisions: &[&'a Motion],
+) -> Option<(u32, &'a Card)> {
+    let founding = founder.map(|card| (0, None, card));
+    let admissions = decisions.iter().filter_map(|motion| {
         let Decision::Admit { card, generation } = &motion.statement().decision else {
             return None;
         };
         Some((*generation, Some(motion.id()), card))
     });
-    let admissions = founder.map(|card| (0, None, card)).into_iter().chain(admissions);
-    let last = admissions.max_by_key(|(generation, by, _)| (*generation, *by));
-    let generation = last.map_or(0, |(generation, ..)| generation);
+    let candidates = founding.into_iter().chain(admissions);
+    let (generation, _, card) = candidates.max_by_key(|(generation, id, _)| (*generation, *id))?;
+    Some((generation, card))
+}
 
-    for motion in about {
-        match &motion.statement().decision {
-            Decision::Suspend { generation: decided_in, .. } if *decided_in >= generation => {
-                ending = ending.max((*decided_in, 1));
-            }
-            Decision::Revoke { generation: decided_in, disposition, .. }
-                if *decided_in >= generation =>
-            {
-                let harshness = match disposition {
-                    Disposition::Keep => 3,
-                    Disposition::Hide => 4,
-                    Disposition::Purge => 5,
-                };
-                ending = ending.max((*decided_in, harshness));
-            }
-            Decision::Quota { generation: decided_in, serial, records_max, .. }
-                if *decided_in == generation =>
-            {
-                quota = quota.max(Some((*serial, *records_max)));
-            }
-            Decision::Admit { .. }
-            | Decision::Suspend { .. }
-            | Decision::Revoke { .. }
-            | Decision::Quota { .. }
-            | Decision::Amend(_) => {}
+/// Returns the severity of the harshest expulsion in the highest generation from `admitted_in` on,
+/// even if that generation has no admission.
+fn decided_severity(decisions: &[&Motion], admitted_in: u32) -> u8 {
+    let expulsions = decisions.iter().filter_map(|motion| match motion.statement().decision {
+        Decision::Suspend { generation, .. } => Some((generation, severity::SUSPENDED)),
+        Decision::Revoke { generation, disposition, .. } => {
+            Some((generation, severity::of_revocation(disposition)))
         }
-    }
+        Decision::Admit { .. } | Decision::Quota { .. } | Decision::Amend(_) => None,
+    });
+    let prevailing = expulsions.filter(|(generation, _)| *generation >= admitted_in).max();
+    prevailing.map_or(severity::NONE, |(_, severity)| severity)
+}
 
-    let has_left = last.is_some_and(|(.., card)| has_resigned(supporters, card));
-    let (_, decided) = ending;
-    let harshness = if has_left { decided.max(2) } else { decided };
-    (generation, harshness, quota.map_or(usual, |(_, max)| max))
+/// Returns the quota with the highest serial number in a generation.
+fn decided_quota(decisions: &[&Motion], admitted_in: u32) -> Option<u64> {
+    let quotas = decisions.iter().filter_map(|motion| {
+        let Decision::Quota { generation, serial, records_max, .. } = motion.statement().decision
+        else {
+            return None;
+        };
+        (generation == admitted_in).then_some((serial, records_max))
+    });
+    quotas.max().map(|(_, records_max)| records_max)
 }
 
 /// Returns the number of agencies with a seat that are in favour of a motion.
-fn count(supporters: &Supporters, motion: MotionId, council: &Charter) -> usize {
+fn supporting_seats(supporters: &Supporters, motion: MotionId, council: &Charter) -> usize {
     let Some(by) = supporters.get(&motion) else { return 0 };
     let seats = council.statement().seats.iter().filter(|seat| by.contains(seat.key.as_bytes()));
     seats.map(|seat| seat.agency).collect::<BTreeSet<_>>().len()
 }
 
-fn enough(by: usize, needed: usize, what: &str) -> Checked {
+fn require_votes(by: usize, needed: usize, what: &str) -> Checked {
     let short = || Broken(Violation::TooFewVotes, format!("{what}: {by} seats of {needed}"));
     if by >= needed { Ok(()) } else { Err(short()) }
 }

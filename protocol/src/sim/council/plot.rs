@@ -23,24 +23,25 @@ impl Simulation {
     }
 
     /// Returns the council keys of all dishonest agencies.
-    pub(super) fn keys(&self) -> Vec<SecretKey> {
+    pub(super) fn dishonest_keys(&self) -> Vec<SecretKey> {
         self.dishonest().filter_map(|person| person.key_on(&self.first)).cloned().collect()
     }
 
     /// Returns the keys of the dishonest seats that vote both ways on amendments.
     fn turncoats(&self) -> Vec<SecretKey> {
-        self.keys().into_iter().take(self.first.dishonest_max()).collect()
+        self.dishonest_keys().into_iter().take(self.first.dishonest_max()).collect()
     }
 
     /// Opposes the amendments that are open at a node, in the hope that their supporters move on.
     pub(super) fn oppose_amendments(&mut self, index: usize) {
+        // Only an amendment concerns no agency.
         let open = self
             .node(index)
             .open_motions()
             .filter(|motion| motion.statement().decision.agency().is_none());
         for id in open.map(Motion::id).collect::<Vec<_>>() {
             for key in self.turncoats() {
-                let vote = self.voted(&key, id, false);
+                let vote = self.vote_against(&key, id);
                 self.post(Sender::Plotter, index, &[vote]);
             }
         }
@@ -56,12 +57,12 @@ impl Simulation {
     }
 
     /// Returns the charter in force at a random node.
-    fn some_charter(&mut self) -> Option<Charter> {
+    fn random_charter(&mut self) -> Option<Charter> {
         let node = self.index(NODES);
         self.node(node).charter().cloned()
     }
 
-    fn some_motion(&mut self) -> Option<Motion> {
+    fn random_motion(&mut self) -> Option<Motion> {
         let at = self.index(self.ledger.motions().len());
         self.ledger.motions().values().nth(at).cloned()
     }
@@ -92,14 +93,14 @@ impl Simulation {
 
     fn found_with_them(&mut self) {
         let founding = MotionId::founding(&self.first.id());
-        let keys = self.keys();
+        let keys = self.dishonest_keys();
         let mut acts = vec![Act::Charter(self.first.clone()).encode()];
-        acts.extend(keys.iter().map(|key| self.voted(key, founding, true)));
+        acts.extend(keys.iter().map(|key| self.vote_for(key, founding)));
         self.send(&acts);
     }
 
     fn vote_both_ways(&mut self, key: &SecretKey) {
-        let Some(motion) = self.some_motion() else { return };
+        let Some(motion) = self.random_motion() else { return };
         self.tally.did(Deed::DoubleVote);
         self.tally.did(Deed::TwoFaced);
         // A third of the seats can split the federation, so only fewer reverse votes on amendments.
@@ -107,7 +108,7 @@ impl Simulation {
         let may_oppose = !is_amendment
             || self.turncoats().iter().any(|turncoat| turncoat.public() == key.public());
         for is_for in [true, false].into_iter().filter(|is_for| *is_for || may_oppose) {
-            let vote = self.voted(key, motion.id(), is_for);
+            let vote = self.sign_vote(key, motion.id(), is_for);
             self.send(&[Act::Motion(motion.clone()).encode(), vote]);
         }
     }
@@ -118,9 +119,9 @@ impl Simulation {
         let number = self.below(4);
         let key = stranger(self.seed, number);
 
-        if let Some(motion) = self.some_motion() {
+        if let Some(motion) = self.random_motion() {
             let votes: Vec<Vec<u8>> = (0..2)
-                .map(|number| self.voted(&stranger(self.seed, number), motion.id(), true))
+                .map(|number| self.vote_for(&stranger(self.seed, number), motion.id()))
                 .collect();
             let motion = Act::Motion(motion).encode();
             for vote in votes {
@@ -128,21 +129,22 @@ impl Simulation {
             }
         }
 
-        if let Some(council) = self.some_charter() {
-            let about = self.index(self.people.len());
-            let agency = self.people.get(about).map(Person::id);
+        if let Some(council) = self.random_charter() {
+            let person_index = self.index(self.people.len());
+            let agency = self.people.get(person_index).map(Person::id);
             let Some(agency) = agency else { return };
-            let motion = self.moved(&key, &council, Decision::Suspend { agency, generation: 0 });
+            let motion =
+                self.sign_motion(&key, &council, Decision::Suspend { agency, generation: 0 });
             self.send(&[Act::Motion(motion).encode()]);
         }
     }
 
     /// Moves two rival charters, and has all dishonest seats vote for both.
     fn move_rivals(&mut self, key: &SecretKey) {
-        let Some(council) = self.some_charter() else { return };
-        let mut packed = council.statement().seats.clone();
-        packed.retain(|seat| self.is_dishonest(&seat.key));
-        let seats = [council.statement().seats.clone(), packed];
+        let Some(council) = self.random_charter() else { return };
+        let mut dishonest_seats = council.statement().seats.clone();
+        dishonest_seats.retain(|seat| self.is_dishonest(&seat.key));
+        let seats = [council.statement().seats.clone(), dishonest_seats];
 
         self.tally.did(Deed::RivalCharters);
         for (seats, purpose) in seats.into_iter().zip(["one", "the other"]) {
@@ -150,22 +152,25 @@ impl Simulation {
                 continue;
             }
             let Some(next) = self.successor(&council, seats, Vec::new(), purpose) else { continue };
-            let motion = self.moved(key, &council, Decision::Amend(next));
-            let keys = self.keys();
-            let mut acts = vec![Act::Motion(motion.clone()).encode()];
-            acts.extend(keys.iter().map(|key| self.voted(key, motion.id(), true)));
-            self.send(&acts);
+            let motion = self.sign_motion(key, &council, Decision::Amend(next));
+            self.send_with_dishonest_votes(motion);
         }
+    }
+
+    fn send_with_dishonest_votes(&mut self, motion: Motion) {
+        let keys = self.dishonest_keys();
+        let acts = self.with_votes(motion, &keys);
+        self.send(&acts);
     }
 
     /// Replays acts that were signed for another federation.
     fn replay(&mut self, key: &SecretKey) {
         let elsewhere = FederationId::open("elsewhere");
-        let Some(motion) = self.some_motion() else { return };
+        let Some(motion) = self.random_motion() else { return };
         self.tally.did(Deed::Elsewhere);
         let vote = Vote::sign(key, &elsewhere, motion.id(), true, self.now());
         let agency = self.people.first().map(Person::id);
-        let Some((council, agency)) = self.some_charter().zip(agency) else { return };
+        let (Some(council), Some(agency)) = (self.random_charter(), agency) else { return };
         let statement = MotionStatement {
             charter: council.id(),
             decision: Decision::Suspend { agency, generation: 0 },
@@ -180,30 +185,27 @@ impl Simulation {
     /// Moves and votes under a charter that some node has replaced.
     fn act_under_replaced_charter(&mut self, key: &SecretKey) {
         let node = self.index(NODES);
-        let replaced: Vec<Charter> =
+        let chain: Vec<Charter> =
             self.node(node).charters().map(|(charter, _)| charter.clone()).collect();
-        let at = self.index(replaced.len().saturating_sub(1));
-        if replaced.len() <= 1 {
+        let replaced_index = self.index(chain.len().saturating_sub(1));
+        if chain.len() <= 1 {
             return;
         }
-        let Some(council) = replaced.get(at) else { return };
+        let Some(council) = chain.get(replaced_index) else { return };
 
         self.tally.did(Deed::Stale);
-        let about = self.index(self.people.len());
-        if let Some(agency) = self.people.get(about).map(Person::id) {
+        let person_index = self.index(self.people.len());
+        if let Some(agency) = self.people.get(person_index).map(Person::id) {
             let decision = Decision::Quota { agency, generation: 1, serial: 9, records_max: 0 };
-            let motion = self.moved(key, council, decision);
-            let keys = self.keys();
-            let mut acts = vec![Act::Motion(motion.clone()).encode()];
-            acts.extend(keys.iter().map(|key| self.voted(key, motion.id(), true)));
-            self.send(&acts);
+            let motion = self.sign_motion(key, council, decision);
+            self.send_with_dishonest_votes(motion);
         }
 
         let motions = self.ledger.motions().values();
-        let old: Vec<Motion> =
+        let old_motions: Vec<Motion> =
             motions.filter(|motion| motion.statement().charter == council.id()).cloned().collect();
-        for motion in old.iter().take(4) {
-            let vote = self.voted(key, motion.id(), true);
+        for motion in old_motions.iter().take(4) {
+            let vote = self.vote_for(key, motion.id());
             self.send(&[Act::Motion(motion.clone()).encode(), vote]);
         }
     }
@@ -212,20 +214,20 @@ impl Simulation {
     fn mutate(&mut self) {
         let node = self.index(NODES);
         let acts = self.node(node).acts();
-        let at = self.index(acts.len());
-        let Some(mut bytes) = acts.get(at).map(Act::encode) else { return };
+        let act_index = self.index(acts.len());
+        let Some(mut bytes) = acts.get(act_index).map(Act::encode) else { return };
         self.tally.did(Deed::Mutation);
 
-        let at = self.index(bytes.len());
+        let byte_index = self.index(bytes.len());
         let bit = self.below(8);
-        if let Some(byte) = bytes.get_mut(at) {
+        if let Some(byte) = bytes.get_mut(byte_index) {
             *byte ^= 1 << bit;
         }
         self.send(&[bytes]);
     }
 
     fn flood(&mut self, key: &SecretKey) {
-        let Some(council) = self.some_charter() else { return };
+        let Some(council) = self.random_charter() else { return };
         let Some(agency) = self.people.first().map(Person::id) else { return };
         if council.seat(&key.public()).is_none() || self.tally.deeds.contains_key(&Deed::Flood) {
             return;
@@ -236,10 +238,11 @@ impl Simulation {
             .map(|serial| {
                 let serial = u32::try_from(serial).unwrap_or(u32::MAX);
                 let decision = Decision::Quota { agency, generation: 0, serial, records_max: 1 };
-                let motion = self.moved(key, &council, decision);
+                let motion = self.sign_motion(key, &council, decision);
                 Act::Motion(motion).encode()
             })
             .collect();
+        // Two nodes get the motions in opposite orders, and so drop different ones.
         let to = self.index(NODES);
         let mut reversed = acts.clone();
         reversed.reverse();
@@ -255,9 +258,9 @@ impl Simulation {
 
     /// Moves a decision with the highest possible generation, which no later one could exceed.
     fn name_last_generation(&mut self, key: &SecretKey) {
-        let Some(council) = self.some_charter() else { return };
-        let about = self.index(self.people.len());
-        let Some(person) = self.people.get(about) else { return };
+        let Some(council) = self.random_charter() else { return };
+        let person_index = self.index(self.people.len());
+        let Some(person) = self.people.get(person_index) else { return };
         let agency = person.id();
         let generation = u32::MAX;
         let Some(card) = person.application.clone() else { return };
@@ -278,11 +281,8 @@ impl Simulation {
         };
 
         self.tally.did(Deed::LastGeneration);
-        let motion = self.moved(key, &council, decision);
-        let mut acts = vec![Act::Motion(motion.clone()).encode()];
-        let keys = self.keys();
-        acts.extend(keys.iter().map(|key| self.voted(key, motion.id(), true)));
-        self.send(&acts);
+        let motion = self.sign_motion(key, &council, decision);
+        self.send_with_dishonest_votes(motion);
     }
 
     /// Signs another agency's resignation with the attacker's own key.
@@ -292,14 +292,14 @@ impl Simulation {
         let member = self.node(node).members().nth(at);
         let Some(subject) = member.map(|(_, member)| member.card.resignation()) else { return };
         self.tally.did(Deed::ResignOther);
-        let vote = self.voted(key, subject, true);
+        let vote = self.vote_for(key, subject);
         self.send(&[vote]);
     }
 
     fn withhold(&mut self, key: &SecretKey) {
-        let Some(motion) = self.some_motion() else { return };
+        let Some(motion) = self.random_motion() else { return };
         self.tally.did(Deed::Withheld);
-        let vote = self.voted(key, motion.id(), true);
+        let vote = self.vote_for(key, motion.id());
         self.withheld.push(Act::Motion(motion).encode());
         self.withheld.push(vote);
     }
@@ -325,11 +325,11 @@ impl Simulation {
         // Prefer amendments, which are rare and need most of the seats.
         open.sort_by_key(|motion| motion.statement().decision.agency().is_some());
 
-        let keys = self.keys();
+        let keys = self.dishonest_keys();
         let mut acts = Vec::new();
         for motion in open.iter().take(3) {
             self.tally.did(Deed::Support);
-            acts.extend(keys.iter().map(|key| self.voted(key, motion.id(), true)));
+            acts.extend(keys.iter().map(|key| self.vote_for(key, motion.id())));
         }
         self.post(Sender::Plotter, node, &acts);
     }

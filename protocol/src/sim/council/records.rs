@@ -9,7 +9,7 @@ use super::{NODES, ROUNDS_MAX, Run, Simulation};
 use crate::federation::decision::{Decision, Disposition, Motion};
 use crate::federation::keeping::RENEWAL;
 use crate::federation::{Admittance, Standing};
-use crate::head::Head;
+use crate::head::{Head, Rank};
 use crate::id::AgencyId;
 use crate::key::SecretKey;
 
@@ -79,11 +79,11 @@ impl Simulation {
     pub(super) fn exchange_records(&mut self, one: usize, other: usize) {
         for agency in self.disputed() {
             for (from, to) in [(one, other), (other, one)] {
-                let served = self.held(from, &agency).filter(|held| {
-                    [Admittance::Full, Admittance::Pinned(held)]
-                        .contains(&self.node(from).admittance(&agency))
-                });
-                if let Some(head) = served.cloned() {
+                let Some(head) = self.held(from, &agency).cloned() else { continue };
+                let admittance = self.node(from).admittance(&agency);
+                let is_served =
+                    admittance == Admittance::Full || admittance == Admittance::Pinned(&head);
+                if is_served {
                     self.receive(to, &head);
                 }
             }
@@ -92,18 +92,20 @@ impl Simulation {
 
     /// Drops the catalogues that a node's decisions no longer allow.
     pub(super) fn apply_pins(&mut self, index: usize) {
-        let own = self.people.get(index).map(super::Person::id);
+        let own_agency = self.people.get(index).map(super::Person::id);
         let (Some(lasting), Some(node)) = (self.lasting.as_mut(), self.nodes.get(index)) else {
             return;
         };
         let Records { held, deleted, .. } = &mut lasting.records;
-        held.retain(|(at, agency), head| {
-            if *at != index {
+        held.retain(|(holder, agency), head| {
+            if *holder != index {
                 return true;
             }
             match node.admittance(agency) {
                 Admittance::Full | Admittance::Frozen => true,
-                Admittance::Pinned(pin) => head.rank() <= pin.rank() || node.retains(own, head),
+                Admittance::Pinned(pin) => {
+                    head.rank() <= pin.rank() || node.retains(own_agency, head)
+                }
                 Admittance::Hidden | Admittance::None => {
                     deleted.insert(*agency);
                     false
@@ -114,9 +116,9 @@ impl Simulation {
 
     /// Proposes a decision about one of these agencies, whatever else is open.
     pub(super) fn dispute(&mut self, index: usize, key: &SecretKey) -> Run {
-        let about = self.index(DISPUTED);
-        let kind = self.below(8);
-        let Some(agency) = self.disputed().get(about).copied() else { return Ok(()) };
+        let disputed_index = self.index(DISPUTED);
+        let roll = self.below(8);
+        let Some(agency) = self.disputed().get(disputed_index).copied() else { return Ok(()) };
         let member = self.node(index).member(&agency);
         let member = member
             .filter(|member| matches!(member.standing, Standing::Member | Standing::Suspended));
@@ -129,7 +131,7 @@ impl Simulation {
             last_head,
             successor: None,
         };
-        let decision = match (kind, self.held(index, &agency)) {
+        let decision = match (roll, self.held(index, &agency)) {
             (0, _) => revoke(Disposition::Purge, None),
             (1 | 2, _) => Decision::Quota { agency, generation, serial: 1, records_max: self.step },
             (3, _) | (_, None) => Decision::Suspend { agency, generation },
@@ -163,7 +165,7 @@ impl Simulation {
     fn pass_renewals(&mut self) -> Run {
         let node = self.node(0);
         let honest = (0..NODES).filter_map(|index| self.seat_at(index)).map(|(_, key)| key);
-        let mut keys: Vec<SecretKey> = honest.chain(self.keys()).collect();
+        let mut keys: Vec<SecretKey> = honest.chain(self.dishonest_keys()).collect();
         keys.retain(|key| {
             node.charter().is_some_and(|council| node.seat_of(council, &key.public()).is_some())
         });
@@ -174,7 +176,7 @@ impl Simulation {
                 let objects = self.is_honest(&key.public())
                     && self.node(0).objection(&key.public(), &motion).is_some();
                 if !objects {
-                    let vote = self.voted(key, motion.id(), true);
+                    let vote = self.vote_for(key, motion.id());
                     self.submit_acts(0, &[vote])?;
                 }
             }
@@ -185,26 +187,40 @@ impl Simulation {
     fn check_kept(&self, agency: &AgencyId) -> Run {
         let node = self.node(0);
         let Admittance::Pinned(pin) = node.admittance(agency) else { return Ok(()) };
-        let records = self.lasting.as_ref().map(|lasting| &lasting.records);
-        let Some(records) = records.filter(|records| !records.deleted.contains(agency)) else {
-            return Ok(());
-        };
+        let Some(newest) = self.newest_head_received_by_seats(agency) else { return Ok(()) };
 
-        let others = || {
-            self.people.iter().take(NODES).enumerate().filter(|(_, person)| person.id() != *agency)
-        };
-        let seats = others().filter(|(_, person)| {
-            node.charters().all(|(charter, _)| person.key_on(charter).is_some())
-        });
-        let received = seats.filter_map(|(index, _)| records.received.get(&(index, *agency)));
-        let Some(newest) = received.map(Head::rank).max() else { return Ok(()) };
-
-        others().try_for_each(|(index, _)| {
+        for index in self.other_nodes(agency) {
             // A seat can sign its vote twice, so nodes may differ on when the decision passed.
-            let is_reported = |held| self.node(index).is_left_out(held);
-            let is_whole = pin.rank() >= newest
-                && self.held(index, agency).is_some_and(|head| head == pin || is_reported(head));
-            self.require(is_whole, "keep keeps every record", index)
-        })
+            let holds_pin_or_reports = self
+                .held(index, agency)
+                .is_some_and(|head| head == pin || self.node(index).is_left_out(head));
+            let is_whole = pin.rank() >= newest && holds_pin_or_reports;
+            self.require(is_whole, "keep keeps every record", index)?;
+        }
+        Ok(())
+    }
+
+    /// Returns the rank of an agency's newest head that reached a node with a seat on every council, or
+    /// `None` if a decision has deleted its records.
+    fn newest_head_received_by_seats(&self, agency: &AgencyId) -> Option<Rank> {
+        let records = &self.lasting.as_ref()?.records;
+        if records.deleted.contains(agency) {
+            return None;
+        }
+
+        let always_had_seat = |index: &usize| {
+            let person = self.people.get(*index);
+            self.node(0)
+                .charters()
+                .all(|(charter, _)| person.is_some_and(|person| person.key_on(charter).is_some()))
+        };
+        let seats = self.other_nodes(agency).filter(always_had_seat);
+        seats.filter_map(|index| records.received.get(&(index, *agency))).map(Head::rank).max()
+    }
+
+    /// Returns the nodes that do not belong to an agency.
+    fn other_nodes(&self, agency: &AgencyId) -> impl Iterator<Item = usize> {
+        let people = self.people.iter().take(NODES).enumerate();
+        people.filter(move |(_, person)| person.id() != *agency).map(|(index, _)| index)
     }
 }

@@ -3,19 +3,21 @@
 
 use super::people::{Person, dishonest_max};
 use super::{Deed, NODES, Run, Simulation};
+use crate::federation::Member;
+use crate::federation::card::Card;
 use crate::federation::charter::{Charter, CharterStatement, Seat, Thresholds};
 use crate::federation::decision::{Decision, Disposition, Motion, MotionStatement, Vote};
 use crate::federation::keeping::RENEWAL;
 use crate::federation::{Act, Federation, Progress, Standing};
-use crate::id::{AgencyId, MotionId};
+use crate::id::MotionId;
 use crate::key::{PublicKey, SecretKey};
 
 impl Simulation {
     pub(super) fn honest_turn(&mut self) -> Run {
         // Favour the first nodes, which hold most seats on the first council.
-        let of = if self.per_mille(500) { NODES / 2 } else { NODES };
-        let node = self.index(of);
-        self.found(node)?;
+        let candidates = if self.per_mille(500) { NODES / 2 } else { NODES };
+        let node = self.index(candidates);
+        self.vote_for_founding(node)?;
         self.vote_at(node)?;
         if self.per_mille(300) {
             self.move_at(node)?;
@@ -39,7 +41,7 @@ impl Simulation {
             return Ok(());
         }
 
-        let vote = self.voted(&key, subject, true);
+        let vote = self.vote_for(&key, subject);
         if let Some(person) = self.people.get_mut(index) {
             person.apply(&id, now);
         }
@@ -47,7 +49,7 @@ impl Simulation {
     }
 
     /// Signs a motion and records it in the ledger.
-    pub(super) fn moved(
+    pub(super) fn sign_motion(
         &mut self,
         key: &SecretKey,
         charter: &Charter,
@@ -101,8 +103,8 @@ impl Simulation {
         let node = self.node(index);
         let decision = node.ranked(&key.public(), decision);
         if let Some(id) = node.equal_motion(&key.public(), &decision).map(Motion::id) {
-            let vote = self.voted(key, id, true);
-            self.has_voted(index, id);
+            let vote = self.vote_for(key, id);
+            self.note_voted(index, id);
             return self.submit_acts(index, &[vote]).map(|()| None);
         }
 
@@ -115,9 +117,25 @@ impl Simulation {
     }
 
     /// Signs a vote and records it in the ledger.
-    pub(super) fn voted(&mut self, key: &SecretKey, motion: MotionId, is_for: bool) -> Vec<u8> {
+    pub(super) fn sign_vote(&mut self, key: &SecretKey, motion: MotionId, is_for: bool) -> Vec<u8> {
         let vote = Vote::sign(key, &self.id, motion, is_for, self.now());
         self.record(&Act::Vote(vote))
+    }
+
+    pub(super) fn vote_for(&mut self, key: &SecretKey, motion: MotionId) -> Vec<u8> {
+        self.sign_vote(key, motion, true)
+    }
+
+    pub(super) fn vote_against(&mut self, key: &SecretKey, motion: MotionId) -> Vec<u8> {
+        self.sign_vote(key, motion, false)
+    }
+
+    /// Returns a motion as an act, followed by a vote for it by each key.
+    pub(super) fn with_votes(&mut self, motion: Motion, keys: &[SecretKey]) -> Vec<Vec<u8>> {
+        let id = motion.id();
+        let mut acts = vec![Act::Motion(motion).encode()];
+        acts.extend(keys.iter().map(|key| self.vote_for(key, id)));
+        acts
     }
 
     pub(super) fn is_honest(&self, key: &PublicKey) -> bool {
@@ -129,13 +147,13 @@ impl Simulation {
     }
 
     /// Returns whether a council has few enough dishonest seats to be trusted.
-    fn is_sound(&self, seats: &[Seat], thresholds: Thresholds) -> bool {
+    fn is_safe_council(&self, seats: &[Seat], thresholds: Thresholds) -> bool {
         let dishonest = seats.iter().filter(|seat| !self.is_honest(&seat.key)).count();
         dishonest <= dishonest_max(seats.len(), thresholds)
     }
 
     /// Makes a founder vote for the first charter, once its node has it.
-    fn found(&mut self, index: usize) -> Run {
+    fn vote_for_founding(&mut self, index: usize) -> Run {
         let Some(first) = self.node(index).first_charter() else { return Ok(()) };
         let founding = MotionId::founding(&first.id());
         let Some(person) = self.people.get(index) else { return Ok(()) };
@@ -143,12 +161,12 @@ impl Simulation {
         if person.voted.contains(&founding) {
             return Ok(());
         }
-        let vote = self.voted(&key, founding, true);
-        self.has_voted(index, founding);
+        let vote = self.vote_for(&key, founding);
+        self.note_voted(index, founding);
         self.submit_acts(index, &[vote])
     }
 
-    fn has_voted(&mut self, index: usize, motion: MotionId) {
+    fn note_voted(&mut self, index: usize, motion: MotionId) {
         if let Some(person) = self.people.get_mut(index) {
             person.voted.insert(motion);
         }
@@ -166,10 +184,11 @@ impl Simulation {
 
         for (motion, council) in waiting {
             let keys = self.keys_for(index, &motion, &council);
-            let has_voted = |person: &Person| person.voted.contains(&motion.id());
+            let has_voted =
+                self.people.get(index).is_some_and(|person| person.voted.contains(&motion.id()));
             // People sometimes change their minds after a vote against.
             let reconsiders = self.lasting.is_some() && self.per_mille(50);
-            if keys.is_empty() || (self.people.get(index).is_some_and(has_voted) && !reconsiders) {
+            if keys.is_empty() || (has_voted && !reconsiders) {
                 continue;
             }
 
@@ -177,16 +196,17 @@ impl Simulation {
             if self.lasting.is_some() && !self.may_vote(index, &keys, &motion, is_for) {
                 continue;
             }
-            if self.per_mille(150) {
+            let procrastinates = self.per_mille(150);
+            if procrastinates {
                 continue;
             }
 
-            self.has_voted(index, motion.id());
+            self.note_voted(index, motion.id());
             if is_for && matches!(motion.statement().decision, Decision::Amend(_)) {
-                self.choose(index, &motion);
+                self.note_chosen_successor(index, &motion);
             }
             let votes: Vec<Vec<u8>> =
-                keys.iter().map(|key| self.voted(key, motion.id(), is_for)).collect();
+                keys.iter().map(|key| self.sign_vote(key, motion.id(), is_for)).collect();
             self.submit_acts(index, &votes)?;
         }
         Ok(())
@@ -238,13 +258,13 @@ impl Simulation {
             let thresholds = next.statement().thresholds;
             // Honest seats sometimes support a dishonest seat's motion too.
             return may_support
-                && self.is_sound(seats, thresholds)
+                && self.is_safe_council(seats, thresholds)
                 && self.per_mille(if is_honest { 950 } else { 150 });
         }
         self.per_mille(if is_honest { 900 } else { 100 })
     }
 
-    fn choose(&mut self, index: usize, motion: &Motion) {
+    fn note_chosen_successor(&mut self, index: usize, motion: &Motion) {
         if let Some(person) = self.people.get_mut(index) {
             person.chosen.insert(motion.statement().charter, motion.id());
         }
@@ -257,33 +277,36 @@ impl Simulation {
         let Some(key) = key else { return Ok(()) };
 
         let is_amendment = self.per_mille(250);
-        let decision = if is_amendment {
-            let chosen = self.people.get(index).map(|person| &person.chosen);
-            let has_chosen = chosen.is_none_or(|chosen| chosen.contains_key(&council.id()));
-            let waits = match self.lasting {
-                Some(_) => !self.has_no_competitor(index, None),
-                None => has_chosen || self.awaits_amendment(index, &council),
-            };
-            if waits {
-                return Ok(());
-            }
-            self.amendment(index, &council)
+        let decision = if !is_amendment {
+            self.random_decision(index)
+        } else if self.may_move_amendment(index, &council) {
+            self.random_amendment(index, &council)
         } else {
-            self.decision(index)
+            None
         };
         let Some(decision) = decision else { return Ok(()) };
 
         if self.lasting.is_some() {
             return self.propose_at(index, &key, decision).map(drop);
         }
-        let motion = self.moved(&key, &council, decision);
+        let motion = self.sign_motion(&key, &council, decision);
         if is_amendment {
             // It may have another key on the next council, with which it has yet to vote.
-            self.choose(index, &motion);
+            self.note_chosen_successor(index, &motion);
         } else {
-            self.has_voted(index, motion.id());
+            self.note_voted(index, motion.id());
         }
         self.submit_acts(index, &[Act::Motion(motion).encode()])
+    }
+
+    /// Returns whether a seat is free to propose a successor to `council`. It supports only one.
+    fn may_move_amendment(&self, index: usize, council: &Charter) -> bool {
+        if self.lasting.is_some() {
+            return self.has_no_competitor(index, None);
+        }
+        let is_uncommitted =
+            self.people.get(index).is_some_and(|person| !person.chosen.contains_key(&council.id()));
+        is_uncommitted && !self.awaits_amendment(index, council)
     }
 
     /// Returns whether an honest seat has moved a successor of a charter.
@@ -296,96 +319,69 @@ impl Simulation {
     }
 
     /// Returns a random decision about an agency.
-    fn decision(&mut self, index: usize) -> Option<Decision> {
-        let members = self.node(index).members();
-        let ended: Vec<AgencyId> = members
-            .filter(|(_, member)| member.standing != Standing::Member)
-            .map(|(agency, _)| *agency)
-            .collect();
-        let former_member = self.people.iter().position(|person| ended.contains(&person.id()));
-        let about = if let Some(former_member) = former_member
-            && self.per_mille(700)
-        {
-            former_member
-        } else {
-            self.index(self.people.len())
-        };
-
-        let kind = self.below(6);
+    fn random_decision(&mut self, index: usize) -> Option<Decision> {
+        let subject = self.random_subject(index);
+        let roll = self.below(6);
         let serial = u32::try_from(self.below(4)).unwrap_or(0);
         let records_max = 1 + self.below(9);
-        let dispositions = [Disposition::Hide, Disposition::Purge];
-        let disposition = dispositions.get(self.index(2)).copied().unwrap_or(Disposition::Hide);
+        let disposition = if self.index(2) == 0 { Disposition::Hide } else { Disposition::Purge };
 
-        let person = self.people.get(about)?;
+        let person = self.people.get(subject)?;
         let agency = person.id();
         let member = self.node(index).member(&agency);
-        // A readmission uses the listed card, unless that is a founder's or has been retracted.
-        let listed =
-            member.filter(|member| self.lasting.is_some() && member.standing != Standing::Resigned);
-        let listed_card =
-            listed.map(|member| &member.card).filter(|card| card.statement().federation == self.id);
-        let card = listed_card.or(person.application.as_ref())?.clone();
+        let card = self.card_to_admit(person, member)?.clone();
 
-        Some(match (member, kind) {
-            (None, _) => Decision::Admit { card, generation: 1 },
-            (Some(member), _) if member.standing != Standing::Member => {
-                Decision::Admit { card, generation: member.generation.saturating_add(1) }
-            }
-            (Some(member), 0 | 1) => Decision::Suspend { agency, generation: member.generation },
-            (Some(member), 2) => Decision::Revoke {
+        let Some(member) = member else { return Some(Decision::Admit { card, generation: 1 }) };
+        let generation = member.generation;
+        if member.standing != Standing::Member {
+            return Some(Decision::Admit { card, generation: generation.saturating_add(1) });
+        }
+        Some(match roll {
+            0 | 1 => Decision::Suspend { agency, generation },
+            2 => Decision::Revoke {
                 agency,
-                generation: member.generation,
+                generation,
                 disposition,
                 last_head: None,
                 successor: None,
             },
-            (Some(member), _) => {
-                let generation = member.generation;
-                Decision::Quota { agency, generation, serial, records_max }
-            }
+            _ => Decision::Quota { agency, generation, serial, records_max },
         })
     }
 
-    /// Returns a successor charter that carries over the decisions in force at this node.
-    fn amendment(&mut self, index: usize, council: &Charter) -> Option<Decision> {
-        let mut seats = council.statement().seats.clone();
-        let at = self.index(seats.len());
-        let seat = seats.get(at)?.clone();
-        let dishonest_seat = seats.iter().position(|seat| self.is_dishonest(&seat.key));
-        let kind = self.below(4);
-        let candidate = self.index(NODES);
-
-        match (kind, dishonest_seat) {
-            (0, _) => {
-                let person = self.people.iter().find(|person| person.owns(&seat.key))?;
-                *seats.get_mut(at)? = person.rotated(&seat.key)?;
-            }
-            (1, Some(dishonest_seat)) => {
-                let new = self.people.get(candidate).map(|person| person.seat(0))?;
-                if seats.iter().any(|seat| seat.agency == new.agency) {
-                    seats.remove(dishonest_seat);
-                } else {
-                    *seats.get_mut(dishonest_seat)? = new;
-                }
-            }
-            (2, _) => {
-                let new = self.people.get(candidate).map(|person| person.seat(0))?;
-                if seats.len() < 7 && seats.iter().all(|seat| seat.agency != new.agency) {
-                    seats.push(new);
-                }
-            }
-            (1 | 3, _) if self.lasting.is_some() && candidate.is_multiple_of(2) => {
-                let new = self.people.get(candidate).map(|person| person.seat(0))?;
-                if seats.iter().all(|seat| seat.agency != new.agency) {
-                    *seats.get_mut(at)? = new;
-                }
-            }
-            _ => {}
+    /// Picks the person that a decision is about, which is usually a former member if there is one.
+    fn random_subject(&mut self, index: usize) -> usize {
+        let node = self.node(index);
+        let is_former_member = |person: &Person| {
+            node.member(&person.id()).is_some_and(|member| member.standing != Standing::Member)
+        };
+        match self.people.iter().position(is_former_member) {
+            Some(former_member) if self.per_mille(700) => former_member,
+            Some(_) | None => self.index(self.people.len()),
         }
+    }
 
+    /// A readmission uses the listed card, unless that is a founder's or has been retracted.
+    fn card_to_admit<'a>(
+        &self,
+        person: &'a Person,
+        member: Option<&'a Member>,
+    ) -> Option<&'a Card> {
+        if self.lasting.is_some()
+            && let Some(member) = member
+            && member.standing != Standing::Resigned
+            && member.card.statement().federation == self.id
+        {
+            return Some(&member.card);
+        }
+        person.application.as_ref()
+    }
+
+    /// Returns a successor charter that carries over the decisions in force at this node.
+    fn random_amendment(&mut self, index: usize, council: &Charter) -> Option<Decision> {
+        let seats = self.randomly_changed_seats(council)?;
         let thresholds = Thresholds::usual(seats.len());
-        if seats.is_empty() || !self.is_sound(&seats, thresholds) {
+        if seats.is_empty() || !self.is_safe_council(&seats, thresholds) {
             return None;
         }
 
@@ -395,6 +391,37 @@ impl Simulation {
             return None;
         }
         self.successor(council, seats, carried, "").map(Decision::Amend)
+    }
+
+    fn randomly_changed_seats(&mut self, council: &Charter) -> Option<Vec<Seat>> {
+        let mut seats = council.statement().seats.clone();
+        let seat_index = self.index(seats.len());
+        let seat_key = seats.get(seat_index)?.key;
+        let roll = self.below(4);
+        let candidate = self.index(NODES);
+
+        let newcomer = self.people.get(candidate)?.seat(0);
+        let is_newcomer_seated = seats.iter().any(|seat| seat.agency == newcomer.agency);
+        let dishonest_index = seats.iter().position(|seat| self.is_dishonest(&seat.key));
+        let may_replace_any_seat = self.lasting.is_some() && candidate.is_multiple_of(2);
+
+        match (roll, dishonest_index) {
+            // A seat rotates its key.
+            (0, _) => {
+                let person = self.people.iter().find(|person| person.owns(&seat_key))?;
+                *seats.get_mut(seat_index)? = person.rotated(&seat_key)?;
+            }
+            // A dishonest seat is thrown out.
+            (1, Some(dishonest_index)) if is_newcomer_seated => drop(seats.remove(dishonest_index)),
+            (1, Some(dishonest_index)) => *seats.get_mut(dishonest_index)? = newcomer,
+            // The newcomer gets a further seat, or somebody else's.
+            (2, _) if !is_newcomer_seated && seats.len() < 7 => seats.push(newcomer),
+            (1 | 3, _) if !is_newcomer_seated && may_replace_any_seat => {
+                *seats.get_mut(seat_index)? = newcomer;
+            }
+            _ => {}
+        }
+        Some(seats)
     }
 
     /// Drafts a successor to a charter.
@@ -420,7 +447,7 @@ impl Simulation {
     }
 
     /// Counts the decisions that are in force at the end.
-    pub(super) fn sum_up(&mut self) {
+    pub(super) fn count_outcomes(&mut self) {
         let node = self.node(0);
         let mut deeds = Vec::new();
         for (_, member) in node.members() {
@@ -441,26 +468,32 @@ impl Simulation {
 
         let chain: Vec<&Charter> = node.charters().map(|(charter, _)| charter).collect();
         for (old, new) in chain.iter().zip(chain.iter().skip(1)) {
-            deeds.push(Deed::Amendment);
-            let gone = old.statement().seats.iter().filter(|seat| new.seat(&seat.key).is_none());
-            for seat in gone {
-                let stays =
-                    new.statement().seats.iter().any(|new_seat| new_seat.agency == seat.agency);
-                if stays {
-                    deeds.push(Deed::Rotation);
-                } else if self.is_dishonest(&seat.key) {
-                    deeds.push(Deed::ThrownOut);
-                }
-            }
-            let carried = &new.statement().carried;
-            deeds.extend(carried.iter().map(|_| Deed::Carried));
-            let ended = self.ledger.ended(old.id(), carried);
-            deeds.extend(core::iter::repeat_n(Deed::Ended, ended));
+            deeds.extend(self.deeds_of_amendment(old, new));
         }
 
         for deed in deeds {
             self.tally.did(deed);
         }
+    }
+
+    /// Returns what happened to the seats and the decisions when one charter replaced another.
+    fn deeds_of_amendment(&self, old: &Charter, new: &Charter) -> Vec<Deed> {
+        let mut deeds = vec![Deed::Amendment];
+        let lost_seats = old.statement().seats.iter().filter(|seat| new.seat(&seat.key).is_none());
+        for seat in lost_seats {
+            let has_new_key =
+                new.statement().seats.iter().any(|new_seat| new_seat.agency == seat.agency);
+            if has_new_key {
+                deeds.push(Deed::Rotation);
+            } else if self.is_dishonest(&seat.key) {
+                deeds.push(Deed::ThrownOut);
+            }
+        }
+
+        let carried = &new.statement().carried;
+        deeds.extend(core::iter::repeat_n(Deed::Carried, carried.len()));
+        deeds.extend(core::iter::repeat_n(Deed::Ended, self.ledger.ended(old.id(), carried)));
+        deeds
     }
 }
 

@@ -53,6 +53,7 @@ impl Simulation {
         }
 
         self.connect(from, to)?;
+        // The question takes a round trip through its encoding, as on a network.
         let question = Question::Audit(core::mem::take(&mut audit.challenges)).encode();
         let Ok(Question::Audit(challenges)) = Question::decode(&question) else {
             unreachable!("a planner's question decodes as itself");
@@ -116,8 +117,34 @@ impl Simulation {
         proof.map_or((Reply::Absent, false), |proof| (Reply::Proof(proof), true))
     }
 
+    /// Records which files an agency has really proved, for comparison with the auditor's own count.
+    fn record_true_results(&mut self, audit: &Audit, answer: &Answer) {
+        // The agency's offer may name another agency's node.
+        let is_impersonated = self.by_agency[&audit.agency] != audit.to;
+        if is_impersonated {
+            self.tally.lie(Lie::Impersonate);
+        }
+
+        let replies = audit.challenges.iter().zip(&answer.replies).zip(&audit.truths);
+        for ((challenge, reply), is_true_proof) in replies {
+            let passed = &mut self.nodes[audit.from].passed;
+            if *is_true_proof && !is_impersonated {
+                passed.insert((challenge.key, audit.agency));
+            } else {
+                passed.remove(&(challenge.key, audit.agency));
+            }
+            if matches!(reply, Reply::Proof(_)) {
+                self.tally.event(if *is_true_proof {
+                    Event::PassedAudit
+                } else {
+                    Event::FailedAudit
+                });
+            }
+        }
+    }
+
     pub(super) fn receive_answer(&mut self, audit: &Audit) -> Run {
-        let Audit { from, to, agency, .. } = *audit;
+        let Audit { from, agency, .. } = *audit;
         // The auditor has stopped or restarted since it asked.
         if self.nodes[from].starts != audit.start || self.nodes[from].planner.is_none() {
             return Ok(());
@@ -128,25 +155,9 @@ impl Simulation {
         });
         let asked = self.by_agency[&agency];
         self.note(from, || describe(audit, asked, answer.as_ref()));
-
         if let Some(answer) = &answer {
             self.nodes[from].unanswered.remove(&agency);
-            // The agency's offer names another agency's node.
-            if asked != to {
-                self.tally.lie(Lie::Impersonate);
-            }
-            let replies = audit.challenges.iter().zip(&answer.replies).zip(&audit.truths);
-            for ((challenge, reply), is_true) in replies {
-                if *is_true && asked == to {
-                    self.nodes[from].passed.insert((challenge.key, agency));
-                } else {
-                    self.nodes[from].passed.remove(&(challenge.key, agency));
-                }
-                if matches!(reply, Reply::Proof(_)) {
-                    let event = if *is_true { Event::PassedAudit } else { Event::FailedAudit };
-                    self.tally.event(event);
-                }
-            }
+            self.record_true_results(audit, answer);
         } else {
             self.nodes[from].unanswered.insert(agency);
         }
@@ -162,9 +173,9 @@ impl Simulation {
 }
 
 fn describe(audit: &Audit, asked: usize, answer: Option<&Answer>) -> String {
-    let results = audit.challenges.iter().enumerate().map(|(at, challenge)| {
-        let result = match answer.and_then(|answer| answer.replies.get(at)) {
-            Some(Reply::Proof(_)) if audit.truths[at] => "true proof".to_owned(),
+    let results = audit.challenges.iter().enumerate().map(|(index, challenge)| {
+        let result = match answer.and_then(|answer| answer.replies.get(index)) {
+            Some(Reply::Proof(_)) if audit.truths[index] => "true proof".to_owned(),
             Some(Reply::Proof(_)) => "false proof".to_owned(),
             Some(reply) => format!("{reply:?}"),
             None => "-".to_owned(),

@@ -156,11 +156,9 @@ impl Simulation {
         }
     }
 
-    pub(super) fn hear(&mut self, node: usize, news: News) -> Run {
-        if self.nodes[node].planner.is_none()
-            || self.nodes[node].is_expelled
-            || self.has_news(node, news)
-        {
+    pub(super) fn receive_news(&mut self, node: usize, news: News) -> Run {
+        let is_listening = self.nodes[node].planner.is_some() && !self.nodes[node].is_expelled;
+        if !is_listening || self.has_news(node, news) {
             return Ok(());
         }
 
@@ -170,22 +168,26 @@ impl Simulation {
                 self.nodes[node].view.roster = Rc::clone(&self.catalogue.roster);
                 self.load_roster(node);
             }
-            News::Dataset(number) => {
-                let new = Rc::clone(&self.catalogue.datasets[&number]);
-                let old = self.nodes[node].view.datasets.insert(number, Rc::clone(&new));
-                let holds_removed = old.iter().flat_map(|old| &old.editions).any(|file| {
-                    !new.editions.contains(file) && self.nodes[node].replicas.contains_key(file)
-                });
-                if holds_removed && self.now.since(new.changed_at) > Duration::from_millis(DAY) {
-                    self.tally.fault(Fault::LateRemoval);
-                }
-                self.load_dataset(node, &new);
-            }
+            News::Dataset(number) => self.receive_dataset(node, number),
         }
 
         self.nodes[node].changed_at = self.now;
         self.step(node)?;
         self.check_deletions(node)
+    }
+
+    fn receive_dataset(&mut self, node: usize, number: usize) {
+        let new = Rc::clone(&self.catalogue.datasets[&number]);
+        let old = self.nodes[node].view.datasets.insert(number, Rc::clone(&new));
+
+        let old_editions = old.iter().flat_map(|old| &old.editions);
+        let mut removed = old_editions.filter(|file| !new.editions.contains(file));
+        let holds_removed = removed.any(|file| self.nodes[node].replicas.contains_key(file));
+        let is_late = self.now.since(new.changed_at) > Duration::from_millis(DAY);
+        if holds_removed && is_late {
+            self.tally.fault(Fault::LateRemoval);
+        }
+        self.load_dataset(node, &new);
     }
 
     /// Gives a node's planner the offers in its view.
@@ -206,10 +208,10 @@ impl Simulation {
         if node.view.roster.expelled.contains(&dataset.publisher) {
             return;
         }
-        let listed = dataset.editions.iter().enumerate().map(|(at, file)| ListedFile {
+        let listed = dataset.editions.iter().enumerate().map(|(index, file)| ListedFile {
             file: *file,
             bytes: self.contents[file].length(),
-            is_newest: at + 1 == dataset.editions.len(),
+            is_newest: index + 1 == dataset.editions.len(),
         });
         planner.list(dataset.agency, dataset.id, &listed.collect::<Vec<_>>(), self.now);
     }

@@ -9,7 +9,7 @@ use super::downloads::Download;
 use super::node::Node;
 use super::{Run, Simulation, Violation};
 use crate::file_replicas::{Deletion, FileKey, Role, Scope};
-use crate::id::FileId;
+use crate::id::{AgencyId, FileId};
 use crate::limits::REPLICAS_TARGET;
 
 const BLOCK_BYTES: u64 = 4096;
@@ -24,6 +24,14 @@ pub(super) enum Ruling {
 }
 
 impl Node {
+    /// Returns an upper bound on the space for one agency. Half of the room is reserved in equal
+    /// parts, and an agency can take half of the rest.
+    fn agency_share(&self) -> u64 {
+        let room = self.rules.room_bytes;
+        let others = u64::try_from(self.view.roster.members.len()).unwrap_or(0).saturating_sub(1);
+        if others < 2 { room } else { room / 2 / others + room / 4 + others }
+    }
+
     /// Returns the ruling on each dataset that lists a file in this node's view.
     pub(super) fn rulings(&self, key: FileKey) -> impl Iterator<Item = Ruling> {
         let rule = |scope| {
@@ -64,20 +72,20 @@ impl Simulation {
     /// Invariant 1: a download fails only if no honest node could have served it throughout.
     pub(super) fn check_failed_download(&self, download: &Download) -> Run {
         let Download { node, key, started_at, .. } = *download;
-        let witness = download.roster.members.iter().find(|index| {
-            let other = &self.nodes[**index];
-            **index != node
-                && other.is_sound()
-                && other.intact(&key.file).is_some_and(|stored| stored.at < started_at)
-                && other.changed_at < started_at
-                && other.must_serve(key)
-                && self.is_reachable(node, **index)
-                && !download.unreached.contains(index)
-        });
+        let could_have_served = |index: usize| {
+            let other = &self.nodes[index];
+            let had_copy = other.intact(&key.file).is_some_and(|stored| stored.at < started_at);
+            let was_serving =
+                other.is_sound() && other.changed_at < started_at && other.must_serve(key);
+            let was_in_reach =
+                self.is_reachable(node, index) && !download.unreached.contains(&index);
+            index != node && had_copy && was_serving && was_in_reach
+        };
 
+        let witness = download.roster.members.iter().find(|index| could_have_served(**index));
         let Some(witness) = witness else { return Ok(()) };
         let what = format!("node {node} failed to download {key:?}, which node {witness} holds");
-        Err(self.broken(Violation::Unavailable, what))
+        Err(self.failure(Violation::Unavailable, what))
     }
 
     /// Invariant 1: a stored copy is deleted only for a true reason, and never as the last one.
@@ -91,13 +99,13 @@ impl Simulation {
         let node = &self.nodes[index];
         if is_last && node.copies.keys().any(|other| other.file == key.file && *other != key) {
             let what = format!("node {index} deleted the bytes of {key:?}, which others share");
-            return Err(self.broken(Violation::DeletedWrongly, what));
+            return Err(self.failure(Violation::DeletedWrongly, what));
         }
         if !node.copies.contains_key(&key) || node.abandoned.contains(&key) {
             return Ok(());
         }
 
-        let is_true = match reason {
+        let is_justified = match reason {
             Deletion::Removed => self.has_removal(index, key),
             Deletion::Excluded => {
                 node.rulings(key).any(|ruling| ruling == Ruling::Excluded)
@@ -108,7 +116,7 @@ impl Simulation {
             }
         };
         let what = || format!("node {index} deleted {key:?} as {reason:?}, which it is not");
-        if is_true { Ok(()) } else { Err(self.broken(Violation::DeletedWrongly, what())) }
+        if is_justified { Ok(()) } else { Err(self.failure(Violation::DeletedWrongly, what())) }
     }
 
     fn check_release(&self, index: usize, key: FileKey) -> Run {
@@ -117,16 +125,17 @@ impl Simulation {
             && node.intact(&key.file).is_some()
             && self.nodes[self.by_agency[&key.agency]].is_honest()
             && self.catalogue.listing(key).next().is_some();
-        let has_other = node.own.contains_key(&key.file) || self.holders(&key.file).count() > 1;
+        let has_other_copy =
+            node.own.contains_key(&key.file) || self.holders(&key.file).count() > 1;
         // A node over its room must release the copy eventually, and can do no better than audit
         // others.
-        let passed = node.passed.iter().filter(|(audited, _)| *audited == key).count();
-        let is_forced =
-            self.space_of(node.copies.keys()) > node.rules.room_bytes && passed >= REPLICAS_TARGET;
+        let audited_holders = node.passed.iter().filter(|(audited, _)| *audited == key).count();
+        let is_forced = self.space_of(node.copies.keys()) > node.rules.room_bytes
+            && audited_holders >= REPLICAS_TARGET;
 
-        if is_protected && !has_other && !is_forced {
+        if is_protected && !has_other_copy && !is_forced {
             let what = format!("node {index} released {key:?}, which no other honest node has");
-            return Err(self.broken(Violation::LastCopyReleased, what));
+            return Err(self.failure(Violation::LastCopyReleased, what));
         }
         Ok(())
     }
@@ -141,29 +150,44 @@ impl Simulation {
     pub(super) fn check_count(&self, index: usize, key: FileKey) -> Run {
         let node = &self.nodes[index];
         let status = node.planner.as_ref().and_then(|planner| planner.status(&key));
-        let mut seen = BTreeSet::new();
+        let mut counted = BTreeSet::new();
         for (agency, _) in status.iter().flat_map(|status| &status.holders) {
             let holder = self.by_agency[agency];
-            let problem = if *agency == key.agency || !seen.insert(holder) {
-                "is the publisher or is counted twice"
-            } else if holder == index {
-                if node.copies.contains_key(&key) {
-                    continue;
-                }
-                "has no copy"
-            } else if !node.passed.contains(&(key, *agency)) {
-                "has not passed its last audit"
-            } else if node.unanswered.contains(agency) {
-                "did not answer the last question"
-            } else if node.view.roster.expelled.contains(&holder) {
-                "is expelled"
+            let problem = if *agency == key.agency || !counted.insert(holder) {
+                Some("is the publisher or is counted twice")
             } else {
-                continue;
+                self.reason_not_to_count(index, key, agency)
             };
-            let what = format!("node {index} counts node {holder} for {key:?}, which {problem}");
-            return Err(self.broken(Violation::Miscounted, what));
+
+            if let Some(problem) = problem {
+                let what =
+                    format!("node {index} counts node {holder} for {key:?}, which {problem}");
+                return Err(self.failure(Violation::Miscounted, what));
+            }
         }
         Ok(())
+    }
+
+    /// Returns why a node must not count an agency as a holder of a file, if there is a reason.
+    fn reason_not_to_count(
+        &self,
+        index: usize,
+        key: FileKey,
+        agency: &AgencyId,
+    ) -> Option<&'static str> {
+        let node = &self.nodes[index];
+        let holder = self.by_agency[agency];
+        if holder == index {
+            (!node.copies.contains_key(&key)).then_some("has no copy")
+        } else if !node.passed.contains(&(key, *agency)) {
+            Some("has not passed its last audit")
+        } else if node.unanswered.contains(agency) {
+            Some("did not answer the last question")
+        } else if node.view.roster.expelled.contains(&holder) {
+            Some("is expelled")
+        } else {
+            None
+        }
     }
 
     fn has_removal(&self, index: usize, key: FileKey) -> bool {
@@ -178,7 +202,7 @@ impl Simulation {
             return Ok(());
         }
         let what = format!("node {index} proved {key:?}, which is removed or excluded there");
-        Err(self.broken(Violation::RemovalIgnored, what))
+        Err(self.failure(Violation::RemovalIgnored, what))
     }
 
     /// Invariant 3: a piece is only of a file that some agency still lists.
@@ -191,57 +215,55 @@ impl Simulation {
             return Ok(());
         }
         let what = format!("node {index} served {file:?}, which is removed or excluded there");
-        Err(self.broken(Violation::RemovalIgnored, what))
+        Err(self.failure(Violation::RemovalIgnored, what))
     }
 
     /// Invariant 3: after a step, a node has no copy and no bytes of a removed or excluded file.
     pub(super) fn check_deletions(&self, index: usize) -> Run {
         let node = &self.nodes[index];
-        let is_gone = |key: &FileKey| {
-            !node.may_keep(*key)
-                && (self.has_removal(index, *key) || node.view.listing(*key).next().is_some())
+        let should_be_deleted = |key: &&FileKey| {
+            let is_listed = node.view.listing(**key).next().is_some();
+            !node.may_keep(**key) && (is_listed || self.has_removal(index, **key))
         };
-        let is_unclaimed = |file: &&FileId| {
-            let mut keys =
+        let is_stray = |file: &&FileId| {
+            let belongs_to_copy = node.copies.keys().any(|key| key.file == **file);
+            let mut possible_keys =
                 node.view.served().map(|dataset| FileKey { file: **file, agency: dataset.agency });
-            !node.copies.keys().any(|key| key.file == **file) && !keys.any(|key| node.may_keep(key))
+            !belongs_to_copy && !possible_keys.any(|key| node.may_keep(key))
         };
 
-        let gone = node.copies.keys().find(|key| is_gone(key)).map(|key| &key.file);
-        let Some(file) = gone.or_else(|| node.replicas.keys().find(is_unclaimed)) else {
+        let undeleted_copy = node.copies.keys().find(should_be_deleted).map(|key| &key.file);
+        let Some(file) = undeleted_copy.or_else(|| node.replicas.keys().find(is_stray)) else {
             return Ok(());
         };
         let what = format!("node {index} keeps {file:?}, which is removed or excluded there");
-        Err(self.broken(Violation::RemovalIgnored, what))
+        Err(self.failure(Violation::RemovalIgnored, what))
     }
 
     /// Invariant 4: a download that starts is allowed, and fits beside everything on the disk.
     pub(super) fn check_room(&self, index: usize, key: FileKey, role: Role) -> Run {
         let node = &self.nodes[index];
         let room = node.rules.room_bytes;
-        let keys = node.copies.keys().chain(node.fetching.keys());
-        let on_disk: BTreeSet<&FileKey> =
-            keys.filter(|key| !node.abandoned.contains(key)).collect();
+        let taken_on = node.copies.keys().chain(node.fetching.keys());
+        let on_disk: BTreeSet<FileKey> =
+            taken_on.filter(|key| !node.abandoned.contains(key)).copied().collect();
+
         let is_pinned = |key: FileKey| node.rulings(key).any(|ruling| ruling == Ruling::Pinned);
-        let of_agency =
-            on_disk.iter().filter(|other| other.agency == key.agency && !is_pinned(***other));
-        let other_small =
+        let in_agency_share =
+            on_disk.iter().filter(|other| other.agency == key.agency && !is_pinned(**other));
+        let other_small_copies =
             node.copies.iter().filter(|(other, role)| **role == Role::SmallCopy && **other != key);
-        let small = other_small.map(|(key, _)| key).chain([&key]);
-
-        // Half of the room is reserved in equal parts, and an agency can take half of the rest.
-        let others = u64::try_from(node.view.roster.members.len()).unwrap_or(0).saturating_sub(1);
-        let share = if others < 2 { room } else { room / 2 / others + room / 4 + others };
-
+        let small_copies = other_small_copies.map(|(other, _)| other).chain([&key]);
         let is_allowed =
             node.rulings(key).any(|ruling| matches!(ruling, Ruling::Pinned | Ruling::Accepted));
+
         let problem = if !is_allowed {
             "its rules"
-        } else if self.space_of(on_disk.iter().copied()) > room {
+        } else if self.space_of(&on_disk) > room {
             "its room"
-        } else if !is_pinned(key) && self.space_of(of_agency.copied()) > share {
+        } else if !is_pinned(key) && self.space_of(in_agency_share) > node.agency_share() {
             "the agency's share"
-        } else if role == Role::SmallCopy && self.space_of(small) > room / 10 {
+        } else if role == Role::SmallCopy && self.space_of(small_copies) > room / 10 {
             "the tenth for small copies"
         } else {
             return Ok(());
@@ -249,6 +271,6 @@ impl Simulation {
 
         let what =
             format!("node {index} fetches {key:?} beyond {problem}; it has {:?}", node.copies);
-        Err(self.broken(Violation::Overfilled, what))
+        Err(self.failure(Violation::Overfilled, what))
     }
 }

@@ -81,8 +81,8 @@ impl Simulation {
             self.schedule_within(4 * HOUR, Happening::Visit);
         }
         let key = self.chance.pick(&self.listed_files());
-        let (Some(key), Some(node)) = (key, self.pick_node(|node| node.is_sound() && node.is_up))
-        else {
+        let node = self.pick_node(|node| node.is_sound() && node.is_up);
+        let (Some(key), Some(node)) = (key, node) else {
             return Ok(());
         };
         self.download(node, key, Purpose::Visit);
@@ -116,16 +116,17 @@ impl Simulation {
         let requests = download.transfer.requests(self.now);
         match download.transfer.progress() {
             Progress::Running => {}
-            Progress::Complete => return self.finish(number, true),
-            Progress::Failed => return self.finish(number, false),
+            outcome @ (Progress::Complete | Progress::Failed) => {
+                return self.finish(number, outcome);
+            }
         }
 
-        let next = download.transfer.next_wake().map(|next| next.max(self.now));
-        if let Some(next) = next
-            && download.resume_at.is_none_or(|planned| next < planned)
+        let wake_at = download.transfer.next_wake().map(|wake_at| wake_at.max(self.now));
+        if let Some(wake_at) = wake_at
+            && download.resume_at.is_none_or(|planned| wake_at < planned)
         {
-            download.resume_at = Some(next);
-            self.schedule_at(next, Happening::Resume { download: number });
+            download.resume_at = Some(wake_at);
+            self.schedule_at(wake_at, Happening::Resume { download: number });
         }
 
         for (to, question) in requests {
@@ -168,10 +169,9 @@ impl Simulation {
         };
 
         let node = &self.nodes[index];
-        let is_offered = node.own.contains_key(&file)
-            || (node.replicas.contains_key(&file)
-                && node.planner.as_ref().is_some_and(|planner| planner.may_serve(&file)));
-        if !is_offered {
+        let may_serve_replica = node.replicas.contains_key(&file)
+            && node.planner.as_ref().is_some_and(|planner| planner.may_serve(&file));
+        if !node.own.contains_key(&file) && !may_serve_replica {
             return Ok(Served::Nothing);
         }
 
@@ -194,8 +194,8 @@ impl Simulation {
         let mut answer =
             matches!(served, Served::Right | Served::Wrong).then(|| content.answer(&question));
         if let (Served::Wrong, Some(bytes)) = (served, &mut answer) {
-            let at = self.chance.index(bytes.len());
-            bytes[at] ^= 1;
+            let corrupted_index = self.chance.index(bytes.len());
+            bytes[corrupted_index] ^= 1;
         }
 
         let received = download.transfer.on_answer(source, &question, answer.as_deref(), self.now);
@@ -203,7 +203,7 @@ impl Simulation {
             download.pieces.insert(piece);
             if served != Served::Right || question != PieceQuestion::Piece(key.file, piece) {
                 let what = format!("node {node} accepted {question:?} from node {to}: {served:?}");
-                return Err(self.broken(Violation::WrongBytes, what));
+                return Err(self.failure(Violation::WrongBytes, what));
             }
         }
 
@@ -218,7 +218,8 @@ impl Simulation {
         self.advance(request.download)
     }
 
-    fn finish(&mut self, number: u64, is_complete: bool) -> Run {
+    fn finish(&mut self, number: u64, outcome: Progress) -> Run {
+        let is_complete = outcome == Progress::Complete;
         let Some(download) = self.downloads.remove(&number) else { return Ok(()) };
         let Download { node, key, purpose, .. } = download;
         self.note(node, || format!("downloaded {key:?} for {purpose:?}: {is_complete}"));
@@ -226,7 +227,7 @@ impl Simulation {
             self.check_failed_download(&download)?;
         } else if !download.pieces.iter().copied().eq(0..self.contents[&key.file].pieces()) {
             let what = format!("node {node} completed {key:?} with pieces {:?}", download.pieces);
-            return Err(self.broken(Violation::WrongBytes, what));
+            return Err(self.failure(Violation::WrongBytes, what));
         }
 
         let is_disk_full = self.now < self.nodes[node].disk_full_until;

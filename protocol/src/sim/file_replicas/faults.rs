@@ -59,6 +59,7 @@ impl Simulation {
         {
             return Some(node);
         }
+        // Most faults hit a holder. A fifth hit a publisher, and some kinds can hit any running node.
         match (fault, self.chance.below(10)) {
             (Fault::Arrival, _) => self.pick_node(|node| !node.is_member),
             (Fault::PublisherDeath | Fault::Publication | Fault::Removal, _) | (_, 0..=1) => {
@@ -199,29 +200,34 @@ impl Simulation {
 
         self.publish_offers();
         self.step(index)?;
-        self.hear(index, News::Roster)?;
+        self.receive_news(index, News::Roster)?;
         self.check_deletions(index)
     }
 
     /// Adds or removes an edition or a whole dataset. The publisher knows of it at once.
     fn change_dataset(&mut self, publisher: usize, fault: Fault) -> Run {
-        let own = self.catalogue.datasets.iter().filter(|(_, one)| one.publisher == publisher);
-        let own: Vec<usize> = own.map(|(number, _)| *number).collect();
-        let Some(mut number) = self.chance.pick(&own) else { return Ok(()) };
+        let datasets =
+            self.catalogue.datasets.iter().filter(|(_, dataset)| dataset.publisher == publisher);
+        let numbers: Vec<usize> = datasets.map(|(number, _)| *number).collect();
+        let Some(mut number) = self.chance.pick(&numbers) else { return Ok(()) };
 
-        let mut editions = self.catalogue.datasets[&number].editions.clone();
-        let is_whole = self.chance.per_mille(300);
-        if is_whole {
-            editions.clear();
-        }
+        // A publication then adds a whole dataset, and a removal takes all editions.
+        let concerns_whole_dataset = self.chance.per_mille(300);
+        let mut editions = if concerns_whole_dataset {
+            Vec::new()
+        } else {
+            self.catalogue.datasets[&number].editions.clone()
+        };
         if fault == Fault::Publication {
-            editions.push(self.any_file());
-            number = if is_whole { self.catalogue.datasets.len() } else { number };
+            editions.push(self.random_file());
+            if concerns_whole_dataset {
+                number = self.catalogue.datasets.len();
+            }
         } else if !editions.is_empty() {
             editions.remove(self.chance.index(editions.len()));
         }
 
         self.publish(number, publisher, editions);
-        self.hear(publisher, News::Dataset(number))
+        self.receive_news(publisher, News::Dataset(number))
     }
 }

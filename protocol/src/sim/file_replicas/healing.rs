@@ -70,13 +70,18 @@ impl Simulation {
                 None if !is_anyone_away => break,
                 Some((violation, what)) if days == DAYS_MAX => {
                     let what = format!("{DAYS_MAX} days after the last fault, {what}");
-                    return Err(self.broken(violation, what));
+                    return Err(self.failure(violation, what));
                 }
                 None | Some(_) => days += 1,
             }
         }
 
-        // Finally every listed file is requested for a visitor, and each download must end.
+        self.check_downloads_end()?;
+        Ok(Duration::from_millis(days * DAY))
+    }
+
+    /// Requests every listed file for a visitor, and checks that each download ends.
+    fn check_downloads_end(&mut self) -> Run {
         for key in self.listed_files() {
             if let Some(node) = self.pick_node(Node::is_sound) {
                 self.download(node, key, Purpose::Visit);
@@ -88,47 +93,52 @@ impl Simulation {
         {
             let what =
                 format!("node {}'s download of {:?} never ends", download.node, download.key);
-            return Err(self.broken(Violation::Unavailable, what));
+            return Err(self.failure(Violation::Unavailable, what));
         }
-        Ok(Duration::from_millis(days * DAY))
+        Ok(())
     }
 
     /// Describes a copy that a surviving file should have and lacks.
     fn shortfall(&self, key: FileKey) -> Option<String> {
         let publisher = self.by_agency[&key.agency];
-        let holds = |node: &Node| node.intact(&key.file).is_some() && node.must_serve(key);
         let holders: Vec<usize> = self.holders(&key.file).collect();
-
-        // Bytes that are held only for another publisher do not count as a copy of this one's file.
-        // Small copies leave the repair to a publisher that is up, which a dishonest one may
-        // neglect.
-        let is_neglected = !self.nodes[publisher].is_honest() && self.nodes[publisher].is_up;
-        let is_watched = |at: &usize| {
-            let role = self.nodes[*at].copies.get(&key);
-            *at == publisher || role.is_some_and(|role| *role != Role::SmallCopy || !is_neglected)
-        };
-        if !holders.iter().any(is_watched) {
+        if !holders.iter().any(|holder| self.is_responsible_for(*holder, key)) {
             return None;
         }
-
         if self.nodes[publisher].is_sound() && !holders.contains(&publisher) {
             return Some(format!("node {publisher} has not recovered its own {key:?}"));
         }
 
-        let others = (0..self.nodes.len()).filter(|index| *index != publisher);
-        let counts = |index: &usize| {
+        let serves_copy = |node: &Node| node.intact(&key.file).is_some() && node.must_serve(key);
+        let counts_as_holder = |index: &usize| {
             let node = &self.nodes[*index];
-            (node.is_sound() && holds(node))
-                || (node.is_up && !node.is_expelled && self.passes_audits(*index, &key.file))
+            let is_convincing_liar =
+                node.is_up && !node.is_expelled && self.passes_audits(*index, &key.file);
+            (node.is_sound() && serves_copy(node)) || is_convincing_liar
         };
-        let counted: Vec<usize> = others.clone().filter(counts).collect();
+        let mut others = (0..self.nodes.len()).filter(|index| *index != publisher);
+        let counted: Vec<usize> = others.clone().filter(counts_as_holder).collect();
 
         let is_short = counted.len() < REPLICAS_TARGET;
-        let free = others.into_iter().find(|index| {
+        let free = others.find(|index| {
             let node = &self.nodes[*index];
-            node.is_sound() && !holds(node) && self.should_take(node, key, is_short)
+            node.is_sound() && !serves_copy(node) && self.should_take(node, key, is_short)
         })?;
         Some(format!("{key:?} is held by {counted:?}, and not by node {free}, which has room"))
+    }
+
+    /// Returns whether a node that has a file's bytes must see to its repair. Bytes that are held only
+    /// for another publisher do not count as a copy of this one's file.
+    fn is_responsible_for(&self, holder: usize, key: FileKey) -> bool {
+        let publisher = self.by_agency[&key.agency];
+        // Small copies leave the repair to a publisher that is up, which a dishonest one may neglect.
+        let is_neglected = !self.nodes[publisher].is_honest() && self.nodes[publisher].is_up;
+        match self.nodes[holder].copies.get(&key) {
+            _ if holder == publisher => true,
+            Some(Role::SmallCopy) => !is_neglected,
+            Some(Role::Replica | Role::Pinned) => true,
+            None => false,
+        }
     }
 
     /// Returns whether a node has the room for a file, and has pinned it or is needed for it.
@@ -147,9 +157,8 @@ impl Simulation {
         let replicas = node.copies.iter().filter(|(_, role)| **role == Role::Replica);
         let replicas = replicas.map(|(key, _)| key);
         let of_agency = replicas.clone().filter(|other| other.agency == key.agency);
-        is_short
-            && node.rules.is_for_everyone
-            && self.space_of(replicas) + needed <= pool
-            && self.space_of(of_agency) + needed <= pool / 2
+        let fits_in_pool = self.space_of(replicas) + needed <= pool;
+        let fits_in_share = self.space_of(of_agency) + needed <= pool / 2;
+        is_short && node.rules.is_for_everyone && fits_in_pool && fits_in_share
     }
 }

@@ -65,7 +65,9 @@ impl Simulation {
         let Challenge { key, chunk, is_wanted } = *challenge;
         let loot = self.nodes[node].loot.get(&key.file).copied();
         match loot {
-            Some(Loot::Whole(from)) if self.now < from => (Reply::Fetching, false),
+            Some(Loot::Whole(downloaded_at)) if self.now < downloaded_at => {
+                (Reply::Fetching, false)
+            }
             Some(Loot::Whole(_)) => {
                 if lie == Lie::Replay {
                     self.nodes[node].loot.insert(key.file, Loot::Chunk(chunk));
@@ -75,16 +77,19 @@ impl Simulation {
                 }
                 self.true_reply(challenge)
             }
-            Some(Loot::Chunk(kept)) => {
+            Some(Loot::Chunk(kept_chunk)) => {
                 self.tally.lie(lie);
-                let (reply, is_proof) = self.true_reply(&Challenge { chunk: kept, ..*challenge });
-                (reply, is_proof && kept == chunk)
+                let (reply, is_proof) =
+                    self.true_reply(&Challenge { chunk: kept_chunk, ..*challenge });
+                (reply, is_proof && kept_chunk == chunk)
             }
             None | Some(Loot::Discarded) if is_wanted => {
-                if self.nodes.iter().any(|other| other.is_up && other.intact(&key.file).is_some()) {
+                let has_source =
+                    self.nodes.iter().any(|other| other.is_up && other.intact(&key.file).is_some());
+                if has_source {
                     let delay = self.chance.below(MINUTE);
-                    let from = self.after(delay);
-                    self.nodes[node].loot.insert(key.file, Loot::Whole(from));
+                    let downloaded_at = self.after(delay);
+                    self.nodes[node].loot.insert(key.file, Loot::Whole(downloaded_at));
                 }
                 (Reply::Fetching, false)
             }
@@ -143,19 +148,19 @@ impl Simulation {
         }
 
         let agency = self.nodes[node].agency;
-        let (own, foreign): (Vec<_>, Vec<_>) =
+        let (own_files, foreign_files): (Vec<_>, Vec<_>) =
             self.listed_files().into_iter().partition(|key| key.agency == agency);
-        let own_rounds = if self.is_chaos() && !own.is_empty() { REPLICAS_TARGET } else { 0 };
+        let own_rounds = if self.is_chaos() && !own_files.is_empty() { REPLICAS_TARGET } else { 0 };
 
-        for keys in core::iter::repeat_n(&own, own_rounds).chain([&foreign]) {
+        for keys in core::iter::repeat_n(&own_files, own_rounds).chain([&foreign_files]) {
             let victim = &self.nodes[self.chance.index(AGENCIES)];
-            let agency = victim.agency;
-            let to = victim.id;
+            let victim_agency = victim.agency;
+            let victim_id = victim.id;
             if victim.is_up && victim.is_honest() {
                 let wanted = keys.iter().take(CHALLENGES_MAX);
                 let wanted = wanted.map(|key| Challenge { key: *key, chunk: 0, is_wanted: true });
                 self.tally.lie(Lie::Push);
-                self.ask(node, agency, &to, wanted.collect());
+                self.ask(node, victim_agency, &victim_id, wanted.collect());
             }
         }
     }

@@ -128,22 +128,7 @@ impl Simulation {
         node.changed_at = self.now;
 
         if node.is_honest() {
-            let rules = node.rules.clone();
-            let timing = self.timing;
-            let mut planner = Planner::new(node.agency, rules, timing, seed, self.now);
-            if let Some(Bug::Planner(flaw)) = self.bug {
-                planner.plant(flaw);
-            }
-            for (key, role) in &node.copies {
-                planner.restore(*key, self.contents[&key.file].length(), *role);
-                self.tally.event(Event::Restoration);
-            }
-            node.planner = Some(planner);
-            self.load_roster(index);
-            for dataset in self.nodes[index].view.datasets.clone().values() {
-                self.load_dataset(index, dataset);
-            }
-            self.catch_up(index);
+            self.start_planner(index, seed);
         }
 
         let Node { agency, lie, ref rules, .. } = self.nodes[index];
@@ -157,6 +142,27 @@ impl Simulation {
             }
         }
         self.step(index)
+    }
+
+    /// Gives a node a new planner, with the copies on its disk and the catalogue in its view.
+    fn start_planner(&mut self, index: usize, seed: [u8; 32]) {
+        let node = &mut self.nodes[index];
+        let mut planner =
+            Planner::new(node.agency, node.rules.clone(), self.timing, seed, self.now);
+        if let Some(Bug::Planner(flaw)) = self.bug {
+            planner.plant(flaw);
+        }
+        for (key, role) in &node.copies {
+            planner.restore(*key, self.contents[&key.file].length(), *role);
+            self.tally.event(Event::Restoration);
+        }
+        node.planner = Some(planner);
+
+        self.load_roster(index);
+        for dataset in self.nodes[index].view.datasets.clone().values() {
+            self.load_dataset(index, dataset);
+        }
+        self.catch_up(index);
     }
 
     pub(super) fn stop(&mut self, index: usize) {
@@ -182,10 +188,8 @@ impl Simulation {
     pub(super) fn connect(&mut self, one: usize, other: usize) -> Run {
         for (node, peer) in [(one, other), (other, one)] {
             let id = self.nodes[peer].id;
-            if node != peer
-                && self.nodes[node].peers.insert(peer)
-                && let Some(planner) = &mut self.nodes[node].planner
-            {
+            let is_new_peer = node != peer && self.nodes[node].peers.insert(peer);
+            if is_new_peer && let Some(planner) = &mut self.nodes[node].planner {
                 planner.peer_joined(&id, self.now);
                 self.step(node)?;
             }
@@ -196,10 +200,8 @@ impl Simulation {
     pub(super) fn notice_closed(&mut self, node: usize, peer: usize) -> Run {
         let id = self.nodes[peer].id;
         let is_connected_again = self.nodes[peer].peers.contains(&node);
-        if !is_connected_again
-            && self.nodes[node].peers.remove(&peer)
-            && let Some(planner) = &mut self.nodes[node].planner
-        {
+        let has_lost_peer = !is_connected_again && self.nodes[node].peers.remove(&peer);
+        if has_lost_peer && let Some(planner) = &mut self.nodes[node].planner {
             planner.peer_left(&id, self.now);
             self.step(node)?;
         }
@@ -227,10 +229,10 @@ impl Simulation {
             *wake_at = Some(next);
             self.schedule_at(next, Happening::Wake { node: index });
         }
-        actions.into_iter().try_for_each(|action| self.carry_out(index, action))
+        actions.into_iter().try_for_each(|action| self.perform(index, action))
     }
 
-    fn carry_out(&mut self, node: usize, action: Action) -> Run {
+    fn perform(&mut self, node: usize, action: Action) -> Run {
         match action {
             Action::Ask { agency, node: to, challenges } => {
                 self.ask(node, agency, &to, challenges);
@@ -321,15 +323,15 @@ impl Simulation {
     /// Discards a node's copies of a file whose damaged piece is among those that `is_read`
     /// selects.
     fn discard_damaged(&mut self, index: usize, file: &FileId, is_read: impl Fn(u32) -> bool) {
-        let is_found = |stored: &Stored| stored.damaged_piece.is_some_and(&is_read);
-        if self.nodes[index].own.get(file).is_some_and(is_found) {
+        let is_damage_noticed = |stored: &Stored| stored.damaged_piece.is_some_and(&is_read);
+        if self.nodes[index].own.get(file).is_some_and(is_damage_noticed) {
             self.nodes[index].own.remove(file);
             self.tally.event(Event::Damaged);
             self.note(index, || format!("finds its own {file:?} damaged"));
         }
 
         let node = &mut self.nodes[index];
-        if node.replicas.get(file).is_some_and(is_found) {
+        if node.replicas.get(file).is_some_and(is_damage_noticed) {
             node.replicas.remove(file);
             node.copies.retain(|key, _| key.file != *file);
             if let Some(planner) = &mut node.planner {

@@ -33,6 +33,7 @@ pub(super) fn nodes(chance: &mut Chance) -> Vec<Node> {
     let everyone_per_mille = chance.pick(&[150, 900, 900, 1000]).unwrap_or(0);
     (0..AGENCIES)
         .map(|index| {
+            // Every third node lies, and the liars take the kinds of lie in turn.
             let lie = (index % 3 == 2).then(|| Lie::ALL[index / 3 % Lie::ALL.len()]);
             let room_bytes = if lie.is_some() || chance.per_mille(roomy_per_mille) {
                 ROOMY_BYTES
@@ -64,18 +65,9 @@ impl Simulation {
             self.schedule_within(10 * MINUTE, Happening::Start { node });
         }
 
-        let honest: Vec<usize> = (0..founders).filter(|at| self.nodes[*at].is_honest()).collect();
-        for node in 0..AGENCIES {
-            match self.nodes[node].lie {
-                Some(Lie::Impersonate) => {
-                    let victim = self.chance.pick(&honest).unwrap_or(0);
-                    self.nodes[node].offered_id = self.nodes[victim].id;
-                }
-                Some(Lie::Push) => self.schedule_within(DAY, Happening::Push { node }),
-                Some(_) => {}
-                None => self.schedule_within(DAY, Happening::Upkeep { node }),
-            }
-        }
+        let honest: Vec<usize> =
+            (0..founders).filter(|index| self.nodes[*index].is_honest()).collect();
+        self.start_routines(&honest);
 
         // One run in eight has a file of several pieces, and four nodes with room for it.
         let has_large_file = self.seed.is_multiple_of(8);
@@ -86,10 +78,29 @@ impl Simulation {
             }
         }
         self.publish_offers();
+        self.publish_first_datasets(&honest, has_large_file);
+        self.schedule(HOUR, Happening::Visit);
+    }
 
+    /// Starts each honest node's daily upkeep, and prepares the lies that need it.
+    fn start_routines(&mut self, honest: &[usize]) {
+        for node in 0..AGENCIES {
+            match self.nodes[node].lie {
+                Some(Lie::Impersonate) => {
+                    let victim = self.chance.pick(honest).unwrap_or(0);
+                    self.nodes[node].offered_id = self.nodes[victim].id;
+                }
+                Some(Lie::Push) => self.schedule_within(DAY, Happening::Push { node }),
+                Some(_) => {}
+                None => self.schedule_within(DAY, Happening::Upkeep { node }),
+            }
+        }
+    }
+
+    fn publish_first_datasets(&mut self, honest: &[usize], has_large_file: bool) {
         for publisher in honest.iter().take(PUBLISHERS) {
             for _ in 0..self.chance.between(1, 2) {
-                let editions = (0..self.chance.between(1, 2)).map(|_| self.any_file()).collect();
+                let editions = (0..self.chance.between(1, 2)).map(|_| self.random_file()).collect();
                 self.add_dataset(*publisher, editions);
             }
         }
@@ -103,12 +114,10 @@ impl Simulation {
             let editions = (0..2).map(|_| self.new_file(3 * KIB)).collect();
             self.add_dataset(pusher, editions);
         }
-
-        self.schedule(HOUR, Happening::Visit);
     }
 
     /// Returns a new small file or, sometimes, one that has been published before.
-    pub(super) fn any_file(&mut self) -> FileId {
+    pub(super) fn random_file(&mut self) -> FileId {
         if self.chance.per_mille(80) {
             let small = self.contents.values().filter(|content| content.pieces() == 1);
             let small: Vec<FileId> = small.map(|content| content.id).collect();

@@ -49,7 +49,7 @@ impl Forger<'_> {
     fn own_head(&self) -> Option<Head> {
         let own = self.node.agency.id();
         let replica = self.node.replica()?;
-        replica.catalogues().find(|one| one.id() == own)?.head.clone()
+        replica.catalogue(&own)?.head.clone()
     }
 
     fn announcement(node: &Node, head: &Head, records: &[Record]) -> Vec<u8> {
@@ -139,20 +139,26 @@ impl Forger<'_> {
     /// genuine head.
     pub(super) fn forge(&self, chance: &mut Rand64, loot: &Loot) -> Option<Vec<u8>> {
         match below(chance, 3) {
-            0 => {
-                let head = self.forged_head(chance, loot)?;
-                return Some(Self::announcement(self.victim, &head, &[]));
-            }
-            1 => {
-                // As if the victim had contradicted itself.
-                let agency = self.victim.agency.id();
-                let heads = [loot.old_head(&agency, chance)?, loot.old_head(&agency, chance)?];
-                let heads = heads.map(|head| head.bytes().to_vec());
-                let statements = self.victim.agency.statements().to_vec();
-                return Some(ForkProof { statements, heads }.encode());
-            }
-            _ => {}
+            0 => Some(Self::announcement(self.victim, &self.forged_head(chance, loot)?, &[])),
+            1 => self.false_fork_proof(chance, loot),
+            _ => self.forged_record_under_genuine_head(chance, loot),
         }
+    }
+
+    /// Presents two old heads as if the victim had contradicted itself.
+    fn false_fork_proof(&self, chance: &mut Rand64, loot: &Loot) -> Option<Vec<u8>> {
+        let agency = self.victim.agency.id();
+        let heads = [loot.old_head(&agency, chance)?, loot.old_head(&agency, chance)?];
+        let heads = heads.map(|head| head.bytes().to_vec());
+        let statements = self.victim.agency.statements().to_vec();
+        Some(ForkProof { statements, heads }.encode())
+    }
+
+    fn forged_record_under_genuine_head(
+        &self,
+        chance: &mut Rand64,
+        loot: &Loot,
+    ) -> Option<Vec<u8>> {
         let head = loot.old_head(&self.victim.agency.id(), chance)?;
         let position = Position { seq: head.position().seq.checked_sub(1)?, ..head.position() };
         let record = self.forged_record(position.seq.max(1), position.epoch);
@@ -233,15 +239,17 @@ pub(super) fn put_forged(
     now: Timestamp,
 ) -> Result<(), Full> {
     let catalogues = disk.catalogues()?;
-    let Some(mut catalogue) = catalogues.into_iter().find(|one| one.id() == signer.agency()) else {
+    let Some(mut catalogue) =
+        catalogues.into_iter().find(|catalogue| catalogue.id() == signer.agency())
+    else {
         return Ok(());
     };
     let Some(previous) = catalogue.head.clone().filter(|head| catalogue.fulfils(head)) else {
         return Ok(());
     };
 
-    let mark = disk.high_water()?;
-    let position = mark.reserved.max(mark.published).max(catalogue.cursor).next();
+    let high_water = disk.high_water()?;
+    let position = high_water.reserved.max(high_water.published).max(catalogue.cursor).next();
     let iri = format!("https://example.org/forged/{}", position.seq);
     let statement = Statement::withdraw(&iri, "never said");
     let statement = Statement { kind: RecordKind::Later(201), ..statement };
@@ -265,7 +273,8 @@ pub(super) fn put_forged(
         ..previous.commitment()
     };
     catalogue.head = Some(Head::sign(signer, federation, &commitment));
-    catalogue.advance(commitment.position, true);
+    let is_checked = true;
+    catalogue.advance(commitment.position, is_checked);
 
     disk.set_high_water(HighWater {
         reserved: commitment.position,
@@ -281,12 +290,13 @@ pub(super) fn put_forged(
 /// rotation. The announcement may include the statement of the new key.
 pub(in crate::sim) fn stolen(
     theft: &Theft,
-    held: &Catalogue,
+    catalogue: &Catalogue,
     federation: &FederationId,
     chance: &mut Rand64,
 ) -> Option<(Vec<u8>, Head, Record)> {
-    let before = held.head.as_ref()?.commitment();
-    let mut position = before.position.next();
+    let last_commitment = catalogue.head.as_ref()?.commitment();
+    let mut position = last_commitment.position.next();
+    // The record comes far ahead, in a later epoch, or right after the known head.
     match below(chance, 3) {
         0 => position.seq = position.seq.saturating_add(1_000_000),
         1 => position.epoch = position.epoch.saturating_add(9),
@@ -299,22 +309,23 @@ pub(in crate::sim) fn stolen(
         kind: RecordKind::Later(202),
         body: b"not what the agency says".to_vec(),
     };
-    let record = Record::sign(&theft.signer, federation, position, &statement, before.issued_at);
+    let record =
+        Record::sign(&theft.signer, federation, position, &statement, last_commitment.issued_at);
 
-    let mut set = held.clone();
-    set.add(&record);
+    let mut extended = catalogue.clone();
+    extended.add(&record);
     let commitment = Commitment {
         position: position.next(),
-        live_count: set.live_count,
-        bytes: set.bytes,
-        digest: set.set.digest(),
-        previous: held.head.as_ref()?.id(),
-        ..before
+        live_count: extended.live_count,
+        bytes: extended.bytes,
+        digest: extended.set.digest(),
+        previous: catalogue.head.as_ref()?.id(),
+        ..last_commitment
     };
     let head = Head::sign(&theft.signer, federation, &commitment);
 
-    let [old, new] = &theft.statements;
-    let statements = if below(chance, 2) == 0 { old.clone() } else { new.clone() };
+    let [old_chain, new_chain] = &theft.statements;
+    let statements = if below(chance, 2) == 0 { old_chain.clone() } else { new_chain.clone() };
     let records = vec![record.bytes().to_vec()];
     let announcement = Announcement { statements, head: head.bytes().to_vec(), records };
     Some((announcement.encode(), head, record))

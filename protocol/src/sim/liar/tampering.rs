@@ -45,14 +45,15 @@ pub(super) fn tamper(
         Lie::Resurrect => resurrect(chance, loot, question, truth).map(TamperedResponse::Response),
         Lie::FalseMap => false_map(chance, truth).map(TamperedResponse::Response),
         Lie::Boast => boast(chance, loot, truth).map(TamperedResponse::Response),
-        Lie::Graft => replace(chance, loot, forger, truth, true).map(TamperedResponse::Response),
-        Lie::Forge => replace(chance, loot, forger, truth, false).map(TamperedResponse::Response),
+        Lie::Graft | Lie::Forge => {
+            substitute(chance, loot, forger, truth, lie).map(TamperedResponse::Response)
+        }
         Lie::WrongAnswer => wrong_answer(chance, response).map(TamperedResponse::Response),
         Lie::Garbage => Some(TamperedResponse::Bytes(Forger::garbage(chance))),
         Lie::FlipBit => {
             let mut bytes = response.encode();
-            let place = below(chance, bytes.len());
-            *bytes.get_mut(place)? ^= 1 << below(chance, 8);
+            let index = below(chance, bytes.len());
+            *bytes.get_mut(index)? ^= 1 << below(chance, 8);
             Some(TamperedResponse::Bytes(bytes))
         }
         Lie::Oversize => oversize(chance, truth),
@@ -96,8 +97,8 @@ fn withhold_records(chance: &mut Rand64, mut response: Response) -> Option<Respo
         0 => return Some(Response::NotReady),
         1 => records.clear(),
         _ => {
-            let place = below(chance, records.len());
-            records.remove(place);
+            let index = below(chance, records.len());
+            records.remove(index);
         }
     }
     Some(response)
@@ -137,10 +138,10 @@ fn replay_head(chance: &mut Rand64, loot: &Loot, mut response: Response) -> Opti
         Response::Page(page) => make_old(&mut page.head)?,
         Response::Map { head, .. } | Response::Records { head, .. } => make_old(head)?,
         Response::Summaries(list) => {
-            for summary in list {
-                let Some(head) = loot.old_head(&summary.0, chance) else { continue };
-                summary.2 = head.position().epoch;
-                summary.3 = head.position().seq;
+            for Summary(agency, _, epoch, seq, _) in list {
+                let Some(head) = loot.old_head(agency, chance) else { continue };
+                *epoch = head.position().epoch;
+                *seq = head.position().seq;
             }
         }
         _ => return None,
@@ -155,19 +156,21 @@ fn resurrect(
     question: &Request,
     mut response: Response,
 ) -> Option<Response> {
-    let until = |head: &[u8]| Head::decode(head.to_vec()).map_or(LAST, |head| head.position());
+    let position_of =
+        |head: &[u8]| Head::decode(head.to_vec()).map_or(LAST, |head| head.position());
     let bytes = |record: &Record| record.bytes().to_vec();
 
     match (question, &mut response) {
         (Request::Since { agency, after }, Response::Page(page)) => {
-            let until = until(&page.head);
+            let until = position_of(&page.head);
             // Sometimes include records from before the cursor, which are obviously old.
             let after = if below(chance, 4) == 0 { Position::START } else { *after };
-            page.records = one_each(loot.between(agency, after, until)).map(bytes).collect();
+            page.records =
+                distinct_records(loot.between(agency, after, until)).map(bytes).collect();
             page.more = false;
         }
         (Request::Map { agency, after }, Response::Map { head, positions, .. }) => {
-            let looted = loot.between(agency, *after, until(head)).map(Record::position);
+            let looted = loot.between(agency, *after, position_of(head)).map(Record::position);
             let merged: BTreeSet<Position> = positions.iter().copied().chain(looted).collect();
             *positions = merged.into_iter().collect();
         }
@@ -184,7 +187,9 @@ fn resurrect(
 
 /// Returns the oldest record of each entity, in order of position. A page with duplicates would be
 /// rejected outright, and test nothing.
-fn one_each<'a>(records: impl Iterator<Item = &'a Record>) -> impl Iterator<Item = &'a Record> {
+fn distinct_records<'a>(
+    records: impl Iterator<Item = &'a Record>,
+) -> impl Iterator<Item = &'a Record> {
     let mut entities = BTreeSet::new();
     let mut positions = BTreeSet::new();
     records.filter(move |one| entities.insert(one.entity()) && positions.insert(one.position()))
@@ -220,13 +225,15 @@ fn boast(chance: &mut Rand64, loot: &Loot, response: Response) -> Option<Respons
 }
 
 /// Replaces genuine data with forged data, or with data signed for another federation.
-fn replace(
+fn substitute(
     chance: &mut Rand64,
     loot: &Loot,
     forger: &Forger<'_>,
     mut response: Response,
-    is_graft: bool,
+    lie: Lie,
 ) -> Option<Response> {
+    // A graft is truly signed, but for another federation. A forgery is signed with another key.
+    let is_graft = lie == Lie::Graft;
     if let Response::Heads(heads) = &mut response {
         let head = if is_graft {
             forger.grafted_head(chance, loot)?
@@ -242,8 +249,8 @@ fn replace(
     else {
         return None;
     };
-    let place = below(chance, records.len());
-    let old = records.get_mut(place)?;
+    let index = below(chance, records.len());
+    let old = records.get_mut(index)?;
     let position = Record::decode(old.clone()).ok()?.position();
 
     let record = if is_graft {

@@ -27,14 +27,13 @@ impl Planner {
         key: &FileKey,
         listing: &Listing,
     ) -> Option<Vec<(FileKey, LocalCopy)>> {
-        if !listing.is_newest
-            || self.copies.earlier.is_empty()
-            || cost(listing.bytes) > self.copies.room.share_bytes()
-        {
+        let exceeds_share = cost(listing.bytes) > self.copies.room.share_bytes();
+        if !listing.is_newest || exceeds_share || self.copies.earlier.is_empty() {
             return None;
         }
 
         let mut earlier: Vec<_> = self.copies.earlier.iter().collect();
+        // The same agency's editions go first, and among those the oldest.
         earlier.sort_by_key(|(other, since)| (other.agency != key.agency, **since));
 
         // The copies are released from a clone of the room. One that does not reduce the shortage
@@ -47,15 +46,17 @@ impl Planner {
                 continue;
             };
 
-            let lacking = room.lacking(&key.agency, listing.bytes);
+            let shortage_before = room.lacking(&key.agency, listing.bytes);
             room.release(copy.role, &other.agency, copy.bytes);
-            match room.lacking(&key.agency, listing.bytes) {
-                0 => {
-                    displaced.push((*other, *copy));
-                    return Some(displaced);
-                }
-                less if less < lacking => displaced.push((*other, *copy)),
-                _ => room.take(copy.role, &other.agency, copy.bytes),
+            let shortage = room.lacking(&key.agency, listing.bytes);
+
+            if shortage == 0 {
+                displaced.push((*other, *copy));
+                return Some(displaced);
+            } else if shortage < shortage_before {
+                displaced.push((*other, *copy));
+            } else {
+                room.take(copy.role, &other.agency, copy.bytes);
             }
         }
         None
