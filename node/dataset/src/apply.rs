@@ -67,7 +67,7 @@ pub fn apply(state: &mut State, event: Event, context: &Context) -> Result<Vec<E
         Event::Job { job, event } => change.change_job(&job, event),
         Event::Records(records) => change.follow_records(*records),
         Event::ChangeRules { name, redaction, changed_at, settled_at, since } => {
-            let position = change.file_named(&name);
+            let position = change.ensure_file_named(&name);
             let key = change.state.files[position].key;
             let originals = *redaction;
             let rules = FileRules { key, changed_at, settled_at, is_lost: false, originals };
@@ -85,12 +85,12 @@ pub fn apply(state: &mut State, event: Event, context: &Context) -> Result<Vec<E
         }
     }
 
-    change.move_closed_aside(at_risk, &state.rules);
+    change.move_closed_periods_aside(at_risk, &state.rules);
     if change.effects.contains(&Effect::SignList) {
         change.date_new_editions(state);
     }
-    change.release_kept();
-    change.forget_examined();
+    change.release_kept_editions();
+    change.forget_departed_examined();
     change.forget_unneeded();
 
     let mut effects = change.effects;
@@ -115,9 +115,28 @@ const fn adds_files(event: &Event) -> bool {
     )
 }
 
+/// Returns the displaced files with nothing in the trash, and the past files beyond the limit.
+fn unneeded_files(state: &State) -> Vec<FileKey> {
+    let trash_owners: BTreeSet<FileKey> =
+        state.trash.iter().filter_map(|entry| entry.file).collect();
+    let without_trash = state.files.iter().filter(|file| !trash_owners.contains(&file.key));
+
+    let displaced = without_trash.clone().filter(|file| file.is_displaced);
+    let mut unneeded: Vec<FileKey> = displaced.map(|file| file.key).collect();
+    if state.files.len() > PAST_FILES_MAX {
+        let is_past = |file: &&File| {
+            let has_edition = file.is_public() || file.hold.is_some();
+            !has_edition && state.rules.file(file.key).is_none()
+        };
+        let oldest_past = without_trash.rev().filter(is_past).skip(PAST_FILES_MAX);
+        unneeded.extend(oldest_past.map(|file| file.key));
+    }
+    unneeded
+}
+
 impl Change<'_> {
     /// Returns the position of the file with a name, and adds that file if there is none.
-    fn file_named(&mut self, name: &str) -> usize {
+    fn ensure_file_named(&mut self, name: &str) -> usize {
         // The removals of earlier files with this name have no consequences for a new one.
         self.state.ensure_file(name, self.context.removals.latest())
     }
@@ -125,14 +144,12 @@ impl Change<'_> {
     /// Gives the editions that are new in the list a time that no removal covers.
     fn date_new_editions(&mut self, before: &State) {
         let Context { removals, now, .. } = self.context;
-        let before: BTreeMap<_, _> = before.files.iter().map(|file| (file.key, file)).collect();
+        let old_files: BTreeMap<_, _> = before.files.iter().map(|file| (file.key, file)).collect();
         for file in &mut self.state.files {
-            let old_file = before.get(&file.key).filter(|old| old.name == file.name);
-            let old_editions = old_file.map_or(&[][..], |old| &old.editions);
+            // Under a new name, all of a file's editions are new in the list.
+            let old_file = old_files.get(&file.key).filter(|old| old.name == file.name);
             for edition in &mut file.editions {
-                let identity = (edition.hash, edition.issued_at);
-                let was_listed =
-                    old_editions.iter().any(|old| (old.hash, old.issued_at) == identity);
+                let was_listed = old_file.is_some_and(|old| old.lists(edition));
                 if !was_listed {
                     edition.issued_at = removals.time_to_list(&file.name, edition, *now);
                 }
@@ -145,26 +162,12 @@ impl Change<'_> {
     fn forget_unneeded(&mut self) {
         let state = &mut *self.state;
         state.trash.retain(|entry| !entry.editions.is_empty());
+        // The description is kept only so that files can return from the trash.
         if state.trash.is_empty() && !state.files.iter().any(File::has_upload) {
             state.description = None;
         }
 
-        let owners: BTreeSet<FileKey> = state.trash.iter().filter_map(|entry| entry.file).collect();
-        let has_trash = |file: &File| owners.contains(&file.key);
-        let displaced = state.files.iter().filter(|file| file.is_displaced && !has_trash(file));
-        let mut forgotten: Vec<FileKey> = displaced.map(|file| file.key).collect();
-        if state.files.len() > PAST_FILES_MAX {
-            let is_past = |file: &&File| {
-                !file.is_public()
-                    && file.hold.is_none()
-                    && !has_trash(file)
-                    && state.rules.file(file.key).is_none()
-            };
-            let past = state.files.iter().rev().filter(is_past).skip(PAST_FILES_MAX);
-            forgotten.extend(past.map(|file| file.key));
-        }
-
-        for key in forgotten {
+        for key in unneeded_files(state) {
             state.detach_past(key);
             state.rules.remove(key);
             state.files.retain(|file| file.key != key);

@@ -93,23 +93,23 @@ impl State {
 /// Returns the cleanup that takes the disk from one state to the next. Deriving it here means that no
 /// event can forget to keep or to delete an edition.
 pub(crate) fn cleanup_between(before: &State, after: &State) -> Vec<Effect> {
-    let mut old = before.places();
-    let new = after.places();
+    let mut needed_before = before.places();
+    let needed_after = after.places();
     let mut effects = Vec::new();
 
-    for (hash, place) in &new - &old {
+    for (hash, place) in &needed_after - &needed_before {
         if let Place::Trash(entry) = place {
             effects.push(Effect::CopyToTrash { hash, entry });
             // It may have come straight from a record that the state did not know.
-            old.insert((hash, Place::Shared));
+            needed_before.insert((hash, Place::Shared));
         }
     }
-    for (hash, place) in old.difference(&new) {
+    for (hash, place) in needed_before.difference(&needed_after) {
         effects.push(Effect::Delete { hash: *hash, place: place.clone() });
     }
 
-    let keys: BTreeSet<FileKey> = after.files.iter().map(|file| file.key).collect();
-    for file in before.files.iter().filter(|file| !keys.contains(&file.key)) {
+    let remaining_keys: BTreeSet<FileKey> = after.files.iter().map(|file| file.key).collect();
+    for file in before.files.iter().filter(|file| !remaining_keys.contains(&file.key)) {
         effects.push(Effect::DeleteContract { file: file.key });
     }
     effects

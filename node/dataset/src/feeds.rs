@@ -121,12 +121,14 @@ impl JobFeed {
 
     /// Stops the job for new removals from its file, unless they only tidy the file's history.
     pub fn note_removals(&mut self, removals: &[&Removal], editions: &[OwnEdition]) {
-        let is_of_old_edition = |removal: &&Removal| {
-            let later = removal.through..removal.removed_at;
-            !removal.is_personal_data
-                && editions.iter().any(|edition| later.contains(&edition.issued_at))
+        // The removal of an edition that already had a successor only tidies the file's history.
+        let is_tidying = |removal: &&Removal| {
+            let until_removal = removal.through..removal.removed_at;
+            let had_successor =
+                editions.iter().any(|edition| until_removal.contains(&edition.issued_at));
+            had_successor && !removal.is_personal_data
         };
-        if removals.iter().all(is_of_old_edition) {
+        if removals.iter().all(is_tidying) {
             return;
         }
 
@@ -141,7 +143,9 @@ impl File {
     pub fn is_from_link(&self) -> bool {
         let delivered = self.link.as_ref().and_then(|link| link.delivered);
         let newest = self.editions.first();
-        newest.is_some_and(|it| it.supplier == Supplier::Link || Some(it.hash) == delivered)
+        newest.is_some_and(|edition| {
+            edition.supplier == Supplier::Link || Some(edition.hash) == delivered
+        })
     }
 
     fn feed(&self, job: &str, name: &str) -> Option<&JobFeed> {
@@ -171,34 +175,41 @@ impl State {
     ///
     /// If no file knows the job, that is the public file that has or had the name.
     pub fn job_file(&self, job: &str, name: &str, removals: &Removals) -> JobFile {
-        let fed_file = self.files.iter().find(|file| file.feed(job, name).is_some());
-        let renamed = || {
-            self.public_files().find(|file| file.former_names.iter().any(|former| former == name))
-        };
-        let file = fed_file.or(self.public_file(name)).or_else(renamed).or(self.file(name));
+        let file_with_feed = self.files.iter().find(|file| file.feed(job, name).is_some());
+        let file = file_with_feed.or_else(|| self.file_that_has_had_name(name));
 
-        let name_now = file.map(|file| file.name.as_str()).filter(|name| !name.is_empty());
-        let feed = fed_file.and_then(|file| file.feed(job, name).cloned());
+        let present_name = file.map(|file| file.name.as_str()).filter(|name| !name.is_empty());
+        let feed = file_with_feed.and_then(|file| file.feed(job, name).cloned());
         JobFile {
-            name: name_now.unwrap_or(name).to_owned(),
+            name: present_name.unwrap_or(name).to_owned(),
             editions: file.map_or_default(|file| file.editions.clone()),
             has_hold: file.is_some_and(|file| file.hold.is_some()),
-            is_known: fed_file.is_some(),
+            is_known: file_with_feed.is_some(),
             feed: feed.unwrap_or_else(|| new_feed(job, name, file, removals)),
         }
+    }
+
+    /// Returns the public file that has a name, or else one that had it, or else a file that is not public.
+    fn file_that_has_had_name(&self, name: &str) -> Option<&File> {
+        let was_renamed = |file: &&File| file.former_names.iter().any(|former| former == name);
+        self.public_file(name)
+            .or_else(|| self.public_files().find(was_renamed))
+            .or_else(|| self.file(name))
     }
 
     /// Returns whether personal data were removed from one of the files of a folder's job, and no
     /// person has reviewed a file of it since. The next is then likely to have such data too.
     pub fn is_folder_interrupted(&self, job: &str, names: &[&String], removals: &Removals) -> bool {
-        let reviewed = self.reviewed_removals.get(job).copied();
-        let mut unseen = removals
-            .of_dataset()
-            .filter(|removal| removal.is_personal_data && Some(removal.removed_at) > reviewed);
-        unseen.any(|removal| {
-            let is_own = |file: &&File| file.job.as_ref().is_some_and(|feed| feed.job == job);
-            names.iter().any(|name| name_hash(name) == removal.name)
-                || self.files.iter().filter(is_own).any(|file| file.has_had_name(removal))
+        let reviewed_until = self.reviewed_removals.get(job).copied();
+        let is_unreviewed = |removal: &&Removal| {
+            removal.is_personal_data && Some(removal.removed_at) > reviewed_until
+        };
+        let is_fed_by_job = |file: &&File| file.job.as_ref().is_some_and(|feed| feed.job == job);
+
+        removals.of_dataset().filter(is_unreviewed).any(|removal| {
+            let is_in_folder = names.iter().any(|name| name_hash(name) == removal.name);
+            is_in_folder
+                || self.files.iter().filter(is_fed_by_job).any(|file| file.has_had_name(removal))
         })
     }
 
@@ -212,12 +223,14 @@ impl State {
     pub(crate) fn bind_job(
         &mut self,
         position: usize,
-        (job, name): (&str, &str),
+        job: &str,
+        name: &str,
         removals: &Removals,
     ) -> &mut JobFeed {
-        if let Some(known) = self.files[position].feed(job, name).cloned() {
-            self.files[position].switch_job(known);
+        if let Some(known_feed) = self.files[position].feed(job, name).cloned() {
+            self.files[position].switch_job(known_feed);
         } else {
+            // A job feeds only one file under each name.
             for other in &mut self.files {
                 other.job.take_if(|feed| feed.is_for(job, name));
                 other.replaced_jobs.retain(|feed| !feed.is_for(job, name));
@@ -230,8 +243,13 @@ impl State {
 
     /// Like [`Self::bind_job`], for a link.
     pub(crate) fn bind_link(&mut self, position: usize, name: &str) -> &mut LinkFeed {
-        for (other, file) in self.files.iter_mut().enumerate() {
-            file.link.take_if(|link| (link.name == name) != (other == position));
+        // The file loses any other link, and every other file loses this one.
+        for (index, file) in self.files.iter_mut().enumerate() {
+            if index == position {
+                file.link.take_if(|link| link.name != name);
+            } else {
+                file.link.take_if(|link| link.name == name);
+            }
         }
         let new = LinkFeed { name: name.to_owned(), delivered: None };
         self.files[position].link.get_or_insert(new)
@@ -240,15 +258,15 @@ impl State {
 
 /// Returns the feed with which a job begins. A removal does not stop it, but its first file is held.
 fn new_feed(job: &str, name: &str, file: Option<&File>, removals: &Removals) -> JobFeed {
-    let hash = file.map_or_else(|| name_hash(name), |file| file.name_hash);
-    let earlier = removals.of_dataset().filter(|removal| removal.name == hash);
-    let last_job = file.and_then(|file| file.job.as_ref()).filter(|feed| feed.has_published);
+    let file_name_hash = file.map_or_else(|| name_hash(name), |file| file.name_hash);
+    let earlier_removals = removals.of_dataset().filter(|removal| removal.name == file_name_hash);
+    let publishing_feed = file.and_then(|file| file.job.as_ref()).filter(|feed| feed.has_published);
     JobFeed {
         job: job.to_owned(),
         name: name.to_owned(),
-        replaces: last_job.and_then(|feed| feed.replaces),
-        has_published: last_job.is_some(),
-        interruption: earlier.map(Interruption::of).max(),
+        replaces: publishing_feed.and_then(|feed| feed.replaces),
+        has_published: publishing_feed.is_some(),
+        interruption: earlier_removals.map(Interruption::of).max(),
         ..JobFeed::default()
     }
 }

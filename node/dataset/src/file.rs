@@ -206,6 +206,16 @@ impl File {
         self.editions.iter().find(|edition| edition.hash == hash)
     }
 
+    /// Returns whether it has a public edition with these bytes.
+    pub(crate) fn has_edition(&self, hash: FileId) -> bool {
+        self.edition(hash).is_some()
+    }
+
+    /// Returns whether it has a public edition with the bytes and the time of this one.
+    pub(crate) fn lists(&self, edition: &OwnEdition) -> bool {
+        self.editions.iter().any(|listed| listed.identity() == edition.identity())
+    }
+
     /// Returns whether it has a public edition that no link could deliver again.
     pub fn has_upload(&self) -> bool {
         self.editions.iter().any(|edition| edition.supplier != Supplier::Link)
@@ -243,5 +253,10 @@ impl OwnEdition {
             supplier,
             former_name: None,
         }
+    }
+
+    /// Returns its bytes and its time. Two editions of a file may have the same bytes, but not both.
+    pub(crate) const fn identity(&self) -> (FileId, Timestamp) {
+        (self.hash, self.issued_at)
     }
 }

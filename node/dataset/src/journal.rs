@@ -132,10 +132,10 @@ impl<P> Journal<P> {
         self.end_proposal(|hash, place| *place == Place::Held || kept.contains(&hash));
     }
 
-    fn end_proposal(&mut self, is_deleted: impl Fn(FileId, &Place) -> bool) {
+    fn end_proposal(&mut self, should_delete: impl Fn(FileId, &Place) -> bool) {
         let effects = self.proposal.take().into_iter().flat_map(|proposal| proposal.effects);
         let deletions = effects.filter_map(|effect| match effect {
-            Effect::Store { hash, place } if is_deleted(hash, &place) => {
+            Effect::Store { hash, place } if should_delete(hash, &place) => {
                 Some(Effect::Delete { hash, place })
             }
             _ => None,

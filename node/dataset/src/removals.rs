@@ -64,36 +64,37 @@ impl Removals {
         removals: impl IntoIterator<Item = &'a Removal>,
         retractions: impl IntoIterator<Item = &'a Retraction>,
     ) {
-        let mark = name_hash(TRASH_MARK);
-        let is_fresh = self.latest.is_none();
+        let trash_mark_name = name_hash(TRASH_MARK);
+        let has_earlier_removals = self.latest.is_some();
         for removal in removals {
             self.latest = self.latest.max(Some(removal.removed_at));
             // A removal of personal data also applies to the agency's other datasets.
             if removal.dataset != self.dataset && !removal.is_personal_data {
                 continue;
             }
-            let list = if removal.name == mark { &mut self.marks } else { &mut self.of_files };
-            let mut removal = *removal;
-            if !is_fresh {
-                let key = |other: &Removal| (other.dataset, other.name, other.file);
-                let wanted = key(&removal);
-                for earlier in list.extract_if(.., |other| key(other) == wanted) {
-                    removal.through = removal.through.max(earlier.through);
-                    removal.is_personal_data |= earlier.is_personal_data;
-                }
+
+            let list =
+                if removal.name == trash_mark_name { &mut self.marks } else { &mut self.of_files };
+            if has_earlier_removals {
+                replace_removal(list, *removal);
+            } else {
+                list.push(*removal);
             }
-            list.push(removal);
         }
 
-        for retraction in
-            retractions.into_iter().filter(|retraction| retraction.dataset == self.dataset)
-        {
-            let held = self.retractions.iter_mut().find(|held| held.scope == retraction.scope);
-            match held {
-                Some(held) if held.through < retraction.through => *held = *retraction,
-                Some(_) => {}
-                None => self.retractions.push(*retraction),
+        for retraction in retractions {
+            if retraction.dataset == self.dataset {
+                self.add_retraction(retraction);
             }
+        }
+    }
+
+    /// Adds a retraction, unless one of the same scope reaches at least as far.
+    fn add_retraction(&mut self, retraction: &Retraction) {
+        match self.retractions.iter_mut().find(|earlier| earlier.scope == retraction.scope) {
+            Some(earlier) if earlier.through < retraction.through => *earlier = *retraction,
+            Some(_) => {}
+            None => self.retractions.push(*retraction),
         }
     }
 
@@ -125,7 +126,7 @@ impl Removals {
 
     /// Returns whether a held edition must be deleted: it has personal data, or a restore has brought it
     /// back although it was accepted and then erased.
-    pub(crate) fn erase_hold(&self, hold: &Hold) -> bool {
+    pub(crate) fn must_erase_hold(&self, hold: &Hold) -> bool {
         let mut removals = self.of_dataset().filter(|removal| removal.file == hold.hash);
         self.is_personal_data(hold.hash)
             || removals.any(|removal| removal.through >= hold.since && !self.is_marked(removal))
@@ -138,7 +139,9 @@ impl Removals {
         at: Timestamp,
     ) -> impl Iterator<Item = &Retraction> + use<'_> {
         let name = (!self.retractions.is_empty()).then(|| name_hash(name));
-        self.retractions.iter().filter(move |it| it.name() == name && at <= it.through)
+        self.retractions
+            .iter()
+            .filter(move |retraction| retraction.name() == name && at <= retraction.through)
     }
 
     /// Returns the time under which an edition can be listed without being covered. It is a later one
@@ -151,8 +154,9 @@ impl Removals {
     ) -> Timestamp {
         let mut issued_at = edition.issued_at;
         for removal in self.of_files.iter().filter(|removal| removal.file == edition.hash) {
-            let is_named = removal.dataset == self.dataset && removal.name == name_hash(name);
-            if is_named && issued_at <= removal.through {
+            let is_of_this_file =
+                removal.dataset == self.dataset && removal.name == name_hash(name);
+            if is_of_this_file && issued_at <= removal.through {
                 issued_at = removal.through.after(MILLISECOND).max(now);
             }
             // The trash deletes all copies of personal data from before their removal.
@@ -161,79 +165,99 @@ impl Removals {
             }
         }
 
-        let through = self.retracting(name, issued_at).map(|retraction| retraction.through).max();
-        through.map_or(issued_at, |through| through.after(MILLISECOND))
+        let retracted_through =
+            self.retracting(name, issued_at).map(|retraction| retraction.through).max();
+        match retracted_through {
+            Some(through) => through.after(MILLISECOND),
+            None => issued_at,
+        }
     }
 
     /// Returns the fate of an edition that has the name `name`, by the removals of its own bytes.
     pub(crate) fn fate_by_hash(&self, name: &str, edition: &OwnEdition) -> Option<Fate> {
-        let mut last: Option<&Removal> = None;
+        let mut latest: Option<&Removal> = None;
         for removal in self.of_files.iter().filter(|removal| removal.file == edition.hash) {
-            // A backup may have the edition under a former name, and with an earlier time.
-            let is_named = removal.name == name_hash(name)
-                || self.retracting(name, edition.issued_at).next().is_some();
-            let is_same = removal.dataset == self.dataset
-                && (edition.issued_at == removal.through
-                    || (is_named && edition.issued_at < removal.through));
-
-            if removal.is_personal_data && (is_same || edition.issued_at <= removal.removed_at) {
+            let is_covered = self.covers(removal, name, edition);
+            // Personal data go wherever the same bytes were published before the removal.
+            let predates_removal = edition.issued_at <= removal.removed_at;
+            if removal.is_personal_data && (is_covered || predates_removal) {
                 return Some(Fate::Erased);
-            } else if is_same && last.is_none_or(|last| last.removed_at < removal.removed_at) {
-                last = Some(removal);
+            }
+            if is_covered && latest.is_none_or(|latest| latest.removed_at < removal.removed_at) {
+                latest = Some(removal);
             }
         }
 
-        let last = last?;
-        Some(if self.is_marked(last) { Fate::Trashed(last.removed_at) } else { Fate::Erased })
+        let latest = latest?;
+        Some(if self.is_marked(latest) { Fate::Trashed(latest.removed_at) } else { Fate::Erased })
+    }
+
+    /// Returns whether a removal of an edition's bytes is about this edition of the file `name`.
+    fn covers(&self, removal: &Removal, name: &str, edition: &OwnEdition) -> bool {
+        if removal.dataset != self.dataset || edition.issued_at > removal.through {
+            return false;
+        }
+        if edition.issued_at == removal.through {
+            return true;
+        }
+
+        // A backup may have the edition with an earlier time, and under a former name.
+        let is_retracted = self.retracting(name, edition.issued_at).next().is_some();
+        removal.name == name_hash(name) || is_retracted
     }
 
     /// Returns the fate of an edition in the trash.
     pub(crate) fn fate_in_trash(&self, entry: &TrashEntry, edition: &OwnEdition) -> Option<Fate> {
-        let retractions = || self.retracting(&entry.name, edition.issued_at);
-        let by_hash = self.fate_by_hash(&entry.name, edition);
-        let is_personal_data = retractions().any(Retraction::is_personal_data)
-            || (by_hash == Some(Fate::Erased) && self.is_personal_data(edition.hash));
-        if is_personal_data {
+        let fate_by_hash = self.fate_by_hash(&entry.name, edition);
+        let is_erased = fate_by_hash == Some(Fate::Erased);
+        let is_retracted_as_personal_data =
+            self.retracting(&entry.name, edition.issued_at).any(Retraction::is_personal_data);
+        if is_retracted_as_personal_data || (is_erased && self.is_personal_data(edition.hash)) {
             return Some(Fate::Erased);
         }
 
         match entry.reason {
             // Release 0.5.0 made no marks, so the removal that put it here looks like an erasure.
-            TrashReason::Removed
-                if !self.live_marks().any(|mark| mark.removed_at == entry.trashed_at) =>
-            {
-                return None;
-            }
-            TrashReason::Removed | TrashReason::Superseded => {
-                return by_hash.filter(|fate| *fate == Fate::Erased);
-            }
-            _ if by_hash.is_some() => return by_hash,
-            _ => {}
+            TrashReason::Removed if !self.has_live_mark(entry.trashed_at) => None,
+            TrashReason::Removed | TrashReason::Superseded => is_erased.then_some(Fate::Erased),
+            _ => fate_by_hash.or_else(|| self.fate_by_retraction(entry, edition)),
         }
+    }
 
-        // The edition had expired when its file was removed, and a restore has brought it back.
-        let retraction =
-            retractions().find(|retraction| retraction.stated_at < entry.trashed_at)?;
+    /// Returns the fate of an edition that had expired when its file was removed, and that a restore
+    /// has brought back.
+    fn fate_by_retraction(&self, entry: &TrashEntry, edition: &OwnEdition) -> Option<Fate> {
+        let mut retractions = self.retracting(&entry.name, edition.issued_at);
+        let retraction = retractions.find(|retraction| retraction.stated_at < entry.trashed_at)?;
         let removal = self.removal_beside(retraction)?;
         if self.is_marked(removal) {
             return Some(Fate::Trashed(removal.removed_at));
         }
-        matches!(entry.reason, TrashReason::Unlisted | TrashReason::Unlinked)
-            .then_some(Fate::Erased)
+
+        let has_lost_its_record =
+            matches!(entry.reason, TrashReason::Unlisted | TrashReason::Unlinked);
+        has_lost_its_record.then_some(Fate::Erased)
     }
 
     /// Returns a removal that was made together with a retraction. That of a file whose link is gone
     /// has none.
     fn removal_beside(&self, retraction: &Retraction) -> Option<&Removal> {
         let stated_at = retraction.stated_at;
-        let distance =
-            |it: &&Removal| it.removed_at.since(stated_at).max(stated_at.since(it.removed_at));
-        self.of_dataset().filter(|it| distance(it) <= SAME_ACTION_WITHIN).min_by_key(distance)
+        let distance = |removal: &&Removal| {
+            removal.removed_at.since(stated_at).max(stated_at.since(removal.removed_at))
+        };
+        self.of_dataset()
+            .filter(|removal| distance(removal) <= SAME_ACTION_WITHIN)
+            .min_by_key(distance)
     }
 
     /// Returns whether a removal has left its edition in the trash.
     pub(crate) fn is_marked(&self, removal: &Removal) -> bool {
-        self.live_marks().any(|mark| mark.removed_at == removal.removed_at)
+        self.has_live_mark(removal.removed_at)
+    }
+
+    fn has_live_mark(&self, removed_at: Timestamp) -> bool {
+        self.live_marks().any(|mark| mark.removed_at == removed_at)
     }
 
     /// Returns the marks that have not been revoked.
@@ -262,11 +286,23 @@ impl Removals {
         issued_at: Timestamp,
         removed_at: Timestamp,
     ) -> Removal {
+        // A removal uses only an edition's hash and time, so the other fields are placeholders.
         let sha256 = Sha256::from_bytes([0; 32]);
         let media_type = String::new();
         let edition = Edition { file, issued_at, sha256, bytes: 0, media_type, tables: Vec::new() };
         Removal::new(self.dataset, name, &edition, removed_at)
     }
+}
+
+/// Adds a removal in place of the earlier ones of the same edition, and covers all that they did.
+fn replace_removal(list: &mut Vec<Removal>, mut removal: Removal) {
+    let subject_of = |removal: &Removal| (removal.dataset, removal.name, removal.file);
+    let subject = subject_of(&removal);
+    for earlier in list.extract_if(.., |other| subject_of(other) == subject) {
+        removal.through = removal.through.max(earlier.through);
+        removal.is_personal_data |= earlier.is_personal_data;
+    }
+    list.push(removal);
 }
 
 /// Returns the hash that stands in a trash mark in place of an edition's.

@@ -71,32 +71,45 @@ impl RuleList {
 
     /// Adds to the file `to` the rules that the file `from` has in `source`.
     pub fn merge(&mut self, to: FileKey, source: &Self, from: FileKey) {
-        let Some(other) = source.file(from) else { return };
-        let Some(own) = self.files.iter_mut().find(|file| file.key == to) else {
-            self.files.push(FileRules { key: to, ..other.clone() });
+        let Some(donor) = source.file(from) else { return };
+        let Some(receiver) = self.files.iter_mut().find(|file| file.key == to) else {
+            // The file has no rules yet, so it gets an exact copy.
+            self.files.push(FileRules { key: to, ..donor.clone() });
             for (rule, since) in source.rules_of(from) {
                 self.add_rule(to, rule.clone(), since);
             }
             return;
         };
 
-        own.is_lost |= other.is_lost;
-        let own_change = own.changed_at.unwrap_or_default();
-        let mut missing: Vec<Rule> = source.rules_of(from).map(|(rule, _)| rule.clone()).collect();
-        missing.retain(|rule| !self.rules_of(to).any(|(known, _)| known.covers(rule)));
+        receiver.is_lost |= donor.is_lost;
+        let receiver_changed_at = receiver.changed_at.unwrap_or_default();
+        let donor_rules = source.rules_of(from).map(|(rule, _)| rule);
+        let missing: Vec<Rule> =
+            donor_rules.filter(|rule| !self.covers(to, rule)).cloned().collect();
         if missing.is_empty() {
             return;
         }
 
         // No edition of the file has been redacted by these, so they must be newer than all its rules.
-        let later = own_change.after(core::time::Duration::from_millis(1));
-        let since = later.max(other.changed_at.unwrap_or_default());
+        let after_last_change = receiver_changed_at.after(core::time::Duration::from_millis(1));
+        let since = after_last_change.max(donor.changed_at.unwrap_or_default());
         for rule in missing {
             self.add_rule(to, rule, since);
         }
-        for own in self.files.iter_mut().filter(|file| file.key == to) {
-            own.changed_at = Some(since);
+        for receiver in self.files.iter_mut().filter(|file| file.key == to) {
+            receiver.changed_at = Some(since);
         }
+    }
+
+    /// Adds to the file `to` the rules that the file `from` has in this list.
+    pub(crate) fn inherit(&mut self, to: FileKey, from: FileKey) {
+        let snapshot = self.clone();
+        self.merge(to, &snapshot, from);
+    }
+
+    /// Returns whether one of a file's rules hides all that `rule` does.
+    fn covers(&self, key: FileKey, rule: &Rule) -> bool {
+        self.rules_of(key).any(|(known, _)| known.covers(rule))
     }
 
     /// Forgets a file.
@@ -108,7 +121,10 @@ impl RuleList {
     /// Returns whether bytes that were redacted by `applied` may be published as an edition of a file.
     pub(crate) fn allow(&self, key: FileKey, applied: &[Rule]) -> bool {
         let is_lost = self.file(key).map_or(self.was_lost, |file| file.is_lost);
-        !is_lost && self.rules_of(key).all(|(rule, _)| applied.iter().any(|one| one.covers(rule)))
+        !is_lost
+            && self
+                .rules_of(key)
+                .all(|(rule, _)| applied.iter().any(|applied_rule| applied_rule.covers(rule)))
     }
 
     fn add_rule(&mut self, key: FileKey, rule: Rule, since: Timestamp) {

@@ -148,12 +148,12 @@ impl State {
 
     /// Returns whether a held edition must be redacted before anybody but staff can have it.
     pub fn is_original(&self, file: &File, hold: &Hold) -> bool {
-        if hold.closed_from.is_some() {
-            // It was public under the rules of its time.
-            let files = [Some(file), self.closed_file(hold)].into_iter().flatten();
-            let mut rules = files.flat_map(|file| self.rules.rules_of(file.key));
-            let public_at = hold.closed_from.map(|from| from.issued_at);
-            return rules.any(|(_, since)| Some(since) > public_at);
+        if let Some(closed_from) = hold.closed_from {
+            // It was public under the rules of its time, so only later rules matter.
+            let has_later_rule = |file: &File| {
+                self.rules.rules_of(file.key).any(|(_, since)| since > closed_from.issued_at)
+            };
+            return has_later_rule(file) || self.closed_file(hold).is_some_and(has_later_rule);
         }
         let has_rules = |file: &File| self.rules.rules_of(file.key).next().is_some();
         // A hold that renames its file also follows the rules of the new name.
@@ -200,35 +200,43 @@ impl State {
     /// Separates a file from its past, when another file takes its place. Whatever it has in the trash
     /// then belongs to a file without a name, which has the same rules.
     pub(crate) fn detach_past(&mut self, key: FileKey) {
-        let mut earlier = None;
-        if self.trash.iter().any(|entry| entry.file == Some(key)) {
-            let mut new_key = key.next();
-            while self
-                .files
-                .iter()
-                .any(|file| file.key == new_key || file.name_hash == new_key.first_name())
-            {
-                new_key = new_key.next();
-            }
-            let mut file = File::new(new_key, new_key.first_name(), None);
-            file.is_displaced = true;
-            if let Some(original) = self.file_by_key(key) {
-                let names = [&original.name].into_iter().chain(&original.former_names);
-                file.former_names = names.filter(|name| !name.is_empty()).cloned().collect();
-                file.known_removal = original.known_removal;
-            }
-            self.files.push(file);
+        let has_trash = self.trash.iter().any(|entry| entry.file == Some(key));
+        let new_owner = if has_trash { Some(self.add_displaced_copy(key)) } else { None };
 
-            let rules = self.rules.clone();
-            self.rules.merge(new_key, &rules, key);
-            earlier = Some(new_key);
-        }
-
-        let entries = self.trash.iter_mut().map(|entry| &mut entry.file);
-        for owner in entries.chain(self.expired.iter_mut().map(|edition| &mut edition.file)) {
+        let trash_owners = self.trash.iter_mut().map(|entry| &mut entry.file);
+        let expired_owners = self.expired.iter_mut().map(|edition| &mut edition.file);
+        for owner in trash_owners.chain(expired_owners) {
             if *owner == Some(key) {
-                *owner = earlier;
+                *owner = new_owner;
             }
         }
+    }
+
+    /// Adds a displaced file that remembers the names and the rules of another, and returns its key.
+    fn add_displaced_copy(&mut self, original_key: FileKey) -> FileKey {
+        let key = self.unused_key_after(original_key);
+        let mut displaced = File::new(key, key.first_name(), None);
+        displaced.is_displaced = true;
+        if let Some(original) = self.file_by_key(original_key) {
+            let names = [&original.name].into_iter().chain(&original.former_names);
+            displaced.former_names = names.filter(|name| !name.is_empty()).cloned().collect();
+            displaced.known_removal = original.known_removal;
+        }
+
+        self.files.push(displaced);
+        self.rules.inherit(key, original_key);
+        key
+    }
+
+    /// Returns the next key that no file has, either as its key or as the hash of its name.
+    fn unused_key_after(&self, key: FileKey) -> FileKey {
+        let is_taken = |key: FileKey| {
+            self.files.iter().any(|file| file.key == key || file.name_hash == key.first_name())
+        };
+        let mut candidate = key.next();
+        while is_taken(candidate) {
+            candidate = candidate.next();
+        }
+        candidate
     }
 }

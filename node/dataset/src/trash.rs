@@ -29,6 +29,19 @@ pub struct TrashEntry {
     pub left_at: Timestamp,
 }
 
+/// The file to which a new entry belongs.
+#[derive(Debug)]
+pub(crate) struct TrashOwner {
+    pub(crate) file: Option<FileKey>,
+    pub(crate) name: String,
+}
+
+impl TrashOwner {
+    pub(crate) fn of(file: &File) -> Self {
+        Self { file: Some(file.key), name: file.name.clone() }
+    }
+}
+
 /// Why a file is in the trash.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -114,7 +127,8 @@ impl State {
     /// same bytes does not count, because a person may still want this one back.
     pub fn is_recovered(&self, entry: &TrashEntry) -> bool {
         let is_its_file = |file: &&File| Some(file.key) == entry.file || file.name == entry.name;
-        let has_all = |file: &File| entry.editions.iter().all(|it| file.edition(it.hash).is_some());
+        let has_all =
+            |file: &File| entry.editions.iter().all(|edition| file.edition(edition.hash).is_some());
         self.public_files().filter(is_its_file).any(has_all)
     }
 
@@ -129,15 +143,16 @@ impl State {
     pub(crate) fn add_to_trash(
         &mut self,
         dataset: EntityId,
-        (file, name): (Option<FileKey>, String),
+        TrashOwner { file, name }: TrashOwner,
         editions: Vec<OwnEdition>,
         reason: TrashReason,
-        at: Timestamp,
+        trashed_at: Timestamp,
     ) {
         if editions.is_empty() {
             return;
         }
 
+        // The id follows from the content, so that adding the same editions again replaces the entry.
         let hashes: String = editions.iter().map(|edition| edition.hash.to_string()).collect();
         let mut id = blake3::hash(format!("{dataset}/{name}/{hashes}").as_bytes()).to_string();
         id.truncate(ID_DIGITS);
@@ -149,8 +164,8 @@ impl State {
             name,
             editions,
             reason,
-            trashed_at: at,
-            left_at: at,
+            trashed_at,
+            left_at: trashed_at,
         });
     }
 }

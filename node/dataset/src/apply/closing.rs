@@ -9,6 +9,7 @@
 use std::collections::BTreeSet;
 
 use dela_protocol::id::FileId;
+use dela_protocol::removal::Removal;
 
 use super::Change;
 use crate::{
@@ -24,7 +25,8 @@ pub fn numbered_names(name: &str) -> impl Iterator<Item = String> + use<'_> {
 
 /// Returns the closed periods that an event could displace without deciding on them.
 pub(super) fn periods_at_risk(state: &State, event: &Event) -> Vec<(FileKey, Hold)> {
-    let published = match event {
+    // Only these events can take the name of a hold. Publishing a period's bytes decides on it.
+    let published_hash = match event {
         Event::Submit { submission, .. } => Some(submission.submitted),
         Event::Hold { .. }
         | Event::MoveHold { .. }
@@ -33,9 +35,18 @@ pub(super) fn periods_at_risk(state: &State, event: &Event) -> Vec<(FileKey, Hol
         | Event::HandOver(_) => None,
         _ => return Vec::new(),
     };
-    let closed = state.holds().filter(|(_, hold)| hold.closed_from.is_some());
-    let undecided = closed.filter(|(_, hold)| Some(hold.hash) != published);
+    let closed_periods = state.holds().filter(|(_, hold)| hold.closed_from.is_some());
+    let undecided = closed_periods.filter(|(_, hold)| Some(hold.hash) != published_hash);
     undecided.map(|(file, hold)| (file.key, hold.clone())).collect()
+}
+
+/// Returns whether a file is gone, and has a removal of personal data that it has not followed yet.
+fn is_newly_erased_as_personal_data(file: &File, removals: &Removals) -> bool {
+    let is_new_personal_data = |removal: &Removal| {
+        let is_new = Some(removal.removed_at) > file.known_removal;
+        removal.name == file.name_hash && removal.is_personal_data && is_new
+    };
+    !file.is_public() && removals.of_dataset().any(is_new_personal_data)
 }
 
 impl Change<'_> {
@@ -58,28 +69,31 @@ impl Change<'_> {
         if hold.is_stored {
             self.effects.push(Effect::Store { hash, place: Place::Held });
         }
-        let position = self.file_named(&hold.name);
-        let file = &mut self.state.files[position];
-        file.hold = Some(Hold { hash, closed_from: Some(closed_from), ..hold });
-
-        let key = file.key;
-        let rules = self.state.rules.clone();
-        self.state.rules.merge(key, &rules, closed_from.file);
+        // The period becomes the hold of a new file, under the rules of the file that it came from.
+        let new_position = self.ensure_file_named(&hold.name);
+        let new_file = &mut self.state.files[new_position];
+        new_file.hold = Some(Hold { hash, closed_from: Some(closed_from), ..hold });
+        self.state.rules.inherit(new_file.key, closed_from.file);
         Ok(())
     }
 
     /// Holds under a free name each of these closed periods that the state has lost. `rules` are those
     /// from before the event.
-    pub(super) fn move_closed_aside(&mut self, periods: Vec<(FileKey, Hold)>, rules: &RuleList) {
+    pub(super) fn move_closed_periods_aside(
+        &mut self,
+        periods: Vec<(FileKey, Hold)>,
+        rules: &RuleList,
+    ) {
         for (former_key, mut hold) in periods {
             let is_public = self.state.files.iter().any(|file| file.newest() == Some(hold.hash));
-            if is_public || self.state.closed_period(hold.hash).is_some() {
+            let is_still_held = self.state.closed_period(hold.hash).is_some();
+            if is_public || is_still_held {
                 continue;
             }
 
             let name = numbered_names(&hold.name).skip(1).find(|name| self.state.is_free(name));
             hold.name = name.expect("there are more names than files");
-            let position = self.file_named(&hold.name);
+            let position = self.ensure_file_named(&hold.name);
             let file = &mut self.state.files[position];
             file.hold = Some(hold);
             self.state.rules.merge(file.key, rules, former_key);
@@ -91,44 +105,40 @@ impl Change<'_> {
         let file = &mut self.state.files[position];
         file.examined.remove(&hash);
         let key = file.key;
-        self.drop_closed(|from, hold| from.file == key && hold.hash == hash);
+        self.drop_closed_periods(|from, hold| from.file == key && hold.hash == hash);
     }
 
     /// Deletes the closed periods of a file that is erased.
-    pub(super) fn erase_closed(&mut self, key: FileKey) {
-        self.drop_closed(|from, _| from.file == key);
+    pub(super) fn erase_closed_periods(&mut self, key: FileKey) {
+        self.drop_closed_periods(|from, _| from.file == key);
     }
 
     /// Deletes the closed periods whose editions are erased, or whose files are erased as personal data.
-    pub(super) fn drop_removed_closed(&mut self, removals: &Removals) {
-        let has_personal_data = |file: &&File| {
-            let mut of_file =
-                removals.of_dataset().filter(|removal| removal.name == file.name_hash);
-            of_file.any(|removal| {
-                removal.is_personal_data && Some(removal.removed_at) > file.known_removal
-            })
-        };
-        let gone = self.state.files.iter().filter(|file| !file.is_public());
-        let erased: BTreeSet<FileKey> =
-            gone.filter(has_personal_data).map(|file| file.key).collect();
+    pub(super) fn drop_removed_closed_periods(&mut self, removals: &Removals) {
+        let files = self.state.files.iter();
+        let erased_files: BTreeSet<FileKey> = files
+            .filter(|file| is_newly_erased_as_personal_data(file, removals))
+            .map(|file| file.key)
+            .collect();
 
-        self.drop_closed(|from, hold| {
-            let mut of_edition = removals.of_dataset().filter(|removal| removal.file == hold.hash);
-            erased.contains(&from.file)
-                || of_edition.any(|removal| {
-                    removal.through >= from.issued_at && !removals.is_marked(removal)
-                })
+        self.drop_closed_periods(|closed_from, hold| {
+            let erases_edition = |removal: &Removal| {
+                let covers_edition =
+                    removal.file == hold.hash && removal.through >= closed_from.issued_at;
+                covers_edition && !removals.is_marked(removal)
+            };
+            erased_files.contains(&closed_from.file) || removals.of_dataset().any(erases_edition)
         });
     }
 
-    fn drop_closed(&mut self, is_unwanted: impl Fn(ClosedFrom, &Hold) -> bool) {
+    fn drop_closed_periods(&mut self, is_unwanted: impl Fn(ClosedFrom, &Hold) -> bool) {
         for file in &mut self.state.files {
             file.hold.take_if(|hold| hold.closed_from.is_some_and(|from| is_unwanted(from, hold)));
         }
     }
 
     /// Forgets the examined editions that have left their files.
-    pub(super) fn forget_examined(&mut self) {
+    pub(super) fn forget_departed_examined(&mut self) {
         for file in self.state.files.iter_mut().filter(|file| file.is_public()) {
             let File { examined, editions, .. } = file;
             examined.retain(|hash| editions.iter().any(|edition| edition.hash == *hash));

@@ -11,6 +11,7 @@ use dela_protocol::id::FileId;
 use dela_protocol::limits::{DATASET_FILES_MAX, EDITIONS_PER_FILE_MAX};
 
 use super::Change;
+use crate::trash::TrashOwner;
 use crate::{
     Context, Delivery, Effect, ExpiredEdition, Hold, Interruption, JobFeed, Origin, OwnEdition,
     Place, Refusal, Submission, Supplier, TrashReason,
@@ -19,12 +20,34 @@ use crate::{
 /// How many expired editions a dataset remembers: three weeks of an hourly job, in about 100 kB.
 const EXPIRED_MAX: usize = 500;
 
+pub(super) fn contains_bytes(editions: &[OwnEdition], hash: FileId) -> bool {
+    editions.iter().any(|edition| edition.hash == hash)
+}
+
+/// Returns whether a newer edition has the same bytes as the one at `index`.
+fn repeats_newer(editions: &[OwnEdition], index: usize) -> bool {
+    contains_bytes(&editions[..index], editions[index].hash)
+}
+
+/// Returns the index of the oldest edition that may give way. The newest never does.
+fn oldest_expendable(
+    editions: &[OwnEdition],
+    is_spared: impl Fn(&OwnEdition) -> bool,
+) -> Option<usize> {
+    (1..editions.len())
+        .rfind(|index| !is_spared(&editions[*index]) || repeats_newer(editions, *index))
+}
+
 impl Change<'_> {
-    pub(super) fn submit(&mut self, new: Submission, origin: &Origin) -> Result<(), Refusal> {
-        let position = self.place_for_new_file(&new.name)?;
-        let supplier = self.bind(position, origin)?;
+    pub(super) fn submit(
+        &mut self,
+        submission: Submission,
+        origin: &Origin,
+    ) -> Result<(), Refusal> {
+        let position = self.position_for_new_edition(&submission.name)?;
+        let supplier = self.bind_source(position, origin)?;
         self.state.files[position].hold = None;
-        self.publish(position, new, supplier)
+        self.publish(position, submission, supplier)
     }
 
     pub(super) fn hold(
@@ -33,22 +56,25 @@ impl Change<'_> {
         mut hold: Hold,
         origin: &Origin,
     ) -> Result<(), Refusal> {
-        let position = self.file_named(name);
-        let supplier = self.bind(position, origin)?;
+        let position = self.ensure_file_named(name);
+        let supplier = self.bind_source(position, origin)?;
 
         // Accepting the hold would take this name, so no other hold may claim it.
         for other in self.state.files.iter_mut().filter(|other| other.name != name) {
-            other.hold.take_if(|other| other.name == hold.name);
+            other.hold.take_if(|rival| rival.name == hold.name);
         }
 
         let file = &mut self.state.files[position];
-        let earlier = file.hold.take();
-        hold.since = earlier.as_ref().map_or(hold.since, |earlier| earlier.since);
-        // Held bytes keep their origin, however they are submitted again.
-        let resubmitted =
-            earlier.filter(|earlier| earlier.hash == hold.hash && supplier == Supplier::Upload);
-        hold.closed_from = resubmitted.as_ref().and_then(|earlier| earlier.closed_from);
-        hold.supplier = resubmitted.map_or(supplier, |earlier| earlier.supplier);
+        hold.supplier = supplier;
+        hold.closed_from = None;
+        if let Some(earlier) = file.hold.take() {
+            hold.since = earlier.since;
+            // Held bytes keep their origin when a person uploads them again.
+            if earlier.hash == hold.hash && supplier == Supplier::Upload {
+                hold.supplier = earlier.supplier;
+                hold.closed_from = earlier.closed_from;
+            }
+        }
 
         if let Origin::Job { interruption, .. } = origin
             && let Some(feed) = &mut file.job
@@ -63,44 +89,48 @@ impl Change<'_> {
         Ok(())
     }
 
-    pub(super) fn accept(&mut self, new: Submission) -> Result<(), Refusal> {
-        let position = self.place_for_new_file(&new.name)?;
-        let hold = self.state.files[position].hold.take().filter(|hold| hold.hash == new.submitted);
-        let hold = hold.ok_or_else(|| Refusal::Outdated(new.name.clone()))?;
+    pub(super) fn accept(&mut self, submission: Submission) -> Result<(), Refusal> {
+        let position = self.position_for_new_edition(&submission.name)?;
+        let hold =
+            self.state.files[position].hold.take().filter(|hold| hold.hash == submission.submitted);
+        let hold = hold.ok_or_else(|| Refusal::Outdated(submission.name.clone()))?;
 
-        if hold.closed_from.is_some_and(|from| !self.state.rules.allow(from.file, &new.rules)) {
-            return Err(Refusal::NotRedacted(new.name));
+        // A closed period must also follow the rules of the file that it came from.
+        if let Some(closed_from) = hold.closed_from
+            && !self.state.rules.allow(closed_from.file, &submission.rules)
+        {
+            return Err(Refusal::NotRedacted(submission.name));
         }
 
         // A redacted file no longer has its link's bytes.
-        let is_redacted = new.submitted != new.edition.hash;
+        let is_redacted = submission.submitted != submission.edition.hash;
         let supplier = match hold.supplier {
             Supplier::Link if is_redacted => Supplier::Upload,
             supplier => supplier,
         };
-        self.publish(position, new, supplier)
+        self.publish(position, submission, supplier)
     }
 
     /// Moves the held edition of an unpublished file to a public file, with its job and its rules.
     pub(super) fn move_hold(&mut self, from: &str, to: &str, name: String) -> Result<(), Refusal> {
         let outdated = || Refusal::Outdated(from.to_owned());
-        let target = self.public_position(to)?;
+        let target_position = self.public_position(to)?;
         let source_position = self.state.position(from).ok_or_else(outdated)?;
 
         let source = &mut self.state.files[source_position];
-        let is_public = source.is_public();
-        let hold = source.hold.take_if(|_| !is_public).ok_or_else(outdated)?;
+        if source.is_public() {
+            return Err(outdated());
+        }
+        let hold = source.hold.take().ok_or_else(outdated)?;
         let source_key = source.key;
         let feed = source.job.take();
 
-        let file = &mut self.state.files[target];
-        file.hold = Some(Hold { name, ..hold });
+        let target = &mut self.state.files[target_position];
+        target.hold = Some(Hold { name, ..hold });
         if let Some(feed) = feed {
-            file.switch_job(JobFeed { replaces: file.newest(), ..feed });
+            target.switch_job(JobFeed { replaces: target.newest(), ..feed });
         }
-        let key = file.key;
-        let rules = self.state.rules.clone();
-        self.state.rules.merge(key, &rules, source_key);
+        self.state.rules.inherit(target.key, source_key);
         Ok(())
     }
 
@@ -111,36 +141,44 @@ impl Change<'_> {
         }
     }
 
-    pub(super) fn revert(&mut self, new: Submission) -> Result<(), Refusal> {
-        let position = self.public_position(&new.name)?;
+    pub(super) fn revert(&mut self, submission: Submission) -> Result<(), Refusal> {
+        let position = self.public_position(&submission.name)?;
         let file = &mut self.state.files[position];
-        let earlier = file.edition(new.edition.hash);
-        let supplier = earlier.ok_or_else(|| Refusal::Outdated(new.name.clone()))?.supplier;
+        let earlier = file.edition(submission.edition.hash);
+        let supplier = earlier.ok_or_else(|| Refusal::Outdated(submission.name.clone()))?.supplier;
 
-        if file.newest() != Some(new.edition.hash) {
+        if file.newest() != Some(submission.edition.hash) {
             file.hold = None;
         }
-        self.list(position, new, supplier)
+        self.list_as_newest(position, submission, supplier)
     }
 
     /// The data are the same as before, so the file keeps its hold, and its job is not overruled.
-    pub(super) fn rewrite(&mut self, new: Submission, source: FileId) -> Result<(), Refusal> {
-        let outdated = || Refusal::Outdated(new.name.clone());
-        let position = self.state.position(&new.name).ok_or_else(outdated)?;
+    pub(super) fn rewrite(
+        &mut self,
+        submission: Submission,
+        source: FileId,
+    ) -> Result<(), Refusal> {
+        let outdated = || Refusal::Outdated(submission.name.clone());
+        let position = self.state.position(&submission.name).ok_or_else(outdated)?;
         let file = &mut self.state.files[position];
         let newest = file.editions.first().filter(|newest| newest.hash == source);
         let supplier = match newest.ok_or_else(outdated)?.supplier {
-            Supplier::Link if new.edition.hash != source => Supplier::Upload,
+            // A redacted file no longer has its link's bytes.
+            Supplier::Link if submission.edition.hash != source => Supplier::Upload,
             supplier => supplier,
         };
 
+        // The data are the same, so a job that could replace the old edition can replace this one.
         for feed in file.feeds_mut().filter(|feed| feed.replaces == Some(source)) {
-            feed.replaces = Some(new.edition.hash);
-            if let Some(delivery) = feed.delivered.as_mut().filter(|last| last.edition == source) {
-                delivery.edition = new.edition.hash;
+            feed.replaces = Some(submission.edition.hash);
+            if let Some(delivery) =
+                feed.delivered.as_mut().filter(|delivery| delivery.edition == source)
+            {
+                delivery.edition = submission.edition.hash;
             }
         }
-        self.list(position, new, supplier)
+        self.list_as_newest(position, submission, supplier)
     }
 
     pub(super) fn approve(&mut self, name: &str) {
@@ -151,21 +189,22 @@ impl Change<'_> {
     }
 
     pub(super) fn public_position(&self, name: &str) -> Result<usize, Refusal> {
-        let position = self.state.position(name).filter(|it| self.state.files[*it].is_public());
+        let position =
+            self.state.position(name).filter(|position| self.state.files[*position].is_public());
         position.ok_or_else(|| Refusal::NoFile(name.to_owned()))
     }
 
     /// Returns the position of the file that gets new bytes. If that file is not public, it begins anew,
     /// and keeps only its rules, its checks and its sources.
-    pub(super) fn place_for_new_file(&mut self, name: &str) -> Result<usize, Refusal> {
-        let position = self.file_named(name);
+    pub(super) fn position_for_new_edition(&mut self, name: &str) -> Result<usize, Refusal> {
+        let position = self.ensure_file_named(name);
         let file = &self.state.files[position];
         if file.is_public() {
             return Ok(position);
         }
 
-        let key = file.key;
-        self.state.detach_past(key);
+        // A file that is not public begins anew, without its trash and its former names.
+        self.state.detach_past(file.key);
         self.state.files[position].former_names.clear();
         self.append_to_list(position)
     }
@@ -183,11 +222,11 @@ impl Change<'_> {
     fn publish(
         &mut self,
         position: usize,
-        new: Submission,
+        submission: Submission,
         supplier: Supplier,
     ) -> Result<(), Refusal> {
-        let delivery = Delivery { fetched: new.submitted, edition: new.edition.hash };
-        self.list(position, new, supplier)?;
+        let delivery = Delivery { fetched: submission.submitted, edition: submission.edition.hash };
+        self.list_as_newest(position, submission, supplier)?;
 
         let file = &mut self.state.files[position];
         if supplier == Supplier::Link
@@ -209,34 +248,36 @@ impl Change<'_> {
     }
 
     /// Puts an edition first in its file's list, and takes off those that must give way to it.
-    fn list(
+    fn list_as_newest(
         &mut self,
         position: usize,
-        new: Submission,
+        submission: Submission,
         supplier: Supplier,
     ) -> Result<(), Refusal> {
-        let Submission { name, edition, rules, doubtful, superseded, editions_max, .. } = new;
+        let Submission { name, edition, rules, doubtful, superseded, editions_max, .. } =
+            submission;
         let file = &mut self.state.files[position];
         let hash = edition.hash;
-        if file.edition(hash).is_none() && !self.state.rules.allow(file.key, &rules) {
+        // Bytes that are public already need not follow rules that came later.
+        if !file.has_edition(hash) && !self.state.rules.allow(file.key, &rules) {
             return Err(Refusal::NotRedacted(name));
         }
 
         if file.newest() != Some(hash) {
             file.editions.insert(0, edition);
         }
-        for same in file.editions.iter_mut().filter(|edition| edition.hash == hash) {
-            same.former_name = None;
+        for copy in file.editions.iter_mut().filter(|edition| edition.hash == hash) {
+            copy.former_name = None;
             // An upload may be the only copy, even if a link has the same bytes now.
-            if supplier != Supplier::Link && same.supplier == Supplier::Link {
-                same.supplier = supplier;
+            if copy.supplier == Supplier::Link {
+                copy.supplier = supplier;
             }
         }
         file.editions[0].supplier = supplier;
         file.doubtful = doubtful;
 
         self.reopen_period(position, hash);
-        self.supersede(position, &superseded);
+        self.trash_superseded(position, &superseded);
         self.expire(position, editions_max);
         self.effects.push(Effect::Store { hash, place: Place::Shared });
         self.effects.push(Effect::SignList);
@@ -244,71 +285,72 @@ impl Change<'_> {
     }
 
     /// Moves earlier editions of a redacted file to the trash, where as many are kept as in public.
-    fn supersede(&mut self, position: usize, superseded: &BTreeSet<FileId>) {
+    fn trash_superseded(&mut self, position: usize, superseded: &BTreeSet<FileId>) {
         let file = &mut self.state.files[position];
-        let mut private: Vec<OwnEdition> =
-            // The newest edition is first, and always stays.
+        // The newest edition is first, and always stays.
+        let editions: Vec<OwnEdition> =
             file.editions.extract_if(1.., |edition| superseded.contains(&edition.hash)).collect();
-        if private.is_empty() {
+        if editions.is_empty() {
             return;
         }
         if let Some(doubtful) = &mut file.doubtful {
             doubtful.is_private |= superseded.contains(&doubtful.last_good);
         }
 
-        let last_good = file.doubtful.as_ref().map(|doubtful| doubtful.last_good);
-        let key = file.key;
-        let name = file.name.clone();
+        // The trash is ordered oldest first, and each edition gets an entry of its own.
         let Context { dataset, now, .. } = *self.context;
-        private.reverse();
-        for edition in private {
-            let reason = TrashReason::Superseded;
-            let owner = (Some(key), name.clone());
-            self.state.add_to_trash(dataset, owner, vec![edition], reason, now);
+        for edition in editions.into_iter().rev() {
+            let owner = TrashOwner::of(&self.state.files[position]);
+            self.state.add_to_trash(dataset, owner, vec![edition], TrashReason::Superseded, now);
         }
+        self.expire_superseded(position);
+    }
 
-        let surplus = self.state.superseded(&name).into_iter().skip(EDITIONS_PER_FILE_MAX);
+    /// Drops a file's oldest superseded editions that exceed the limit, except the last good one.
+    fn expire_superseded(&mut self, position: usize) {
+        let file = &self.state.files[position];
+        let last_good = file.doubtful.as_ref().map(|doubtful| doubtful.last_good);
+        let surplus = self.state.superseded(&file.name).into_iter().skip(EDITIONS_PER_FILE_MAX);
         let expendable = surplus.filter(|entry| last_good.is_none_or(|hash| !entry.has(hash)));
-        let ids: Vec<String> = expendable.map(|entry| entry.id.clone()).collect();
-        let dropped: Vec<_> =
-            self.state.trash.extract_if(.., |entry| ids.contains(&entry.id)).collect();
-        self.note_expired(position, dropped.into_iter().flat_map(|entry| entry.editions));
+        let expired_ids: Vec<String> = expendable.map(|entry| entry.id.clone()).collect();
+
+        let expired: Vec<_> =
+            self.state.trash.extract_if(.., |entry| expired_ids.contains(&entry.id)).collect();
+        self.note_expired(position, expired.into_iter().flat_map(|entry| entry.editions));
     }
 
     /// Drops the oldest editions of a file that exceed its limit.
     pub(super) fn expire(&mut self, position: usize, editions_max: usize) {
         let file = &mut self.state.files[position];
+        let last_good = file.doubtful.as_ref().map(|doubtful| doubtful.last_good);
+        let is_spared = |edition: &OwnEdition| {
+            Some(edition.hash) == last_good || file.kept.contains(&edition.hash)
+        };
         let editions = &mut file.editions;
 
         // A revert lists the same bytes twice. That entry gives way before the only copy of others does.
-        if editions.len() > EDITIONS_PER_FILE_MAX {
-            let is_repeated =
-                |at: &usize| editions[..*at].iter().any(|newer| newer.hash == editions[*at].hash);
-            if let Some(oldest) = (0..editions.len()).rfind(is_repeated) {
-                editions.remove(oldest);
-            }
+        if editions.len() > EDITIONS_PER_FILE_MAX
+            && let Some(oldest_repeat) =
+                (0..editions.len()).rfind(|index| repeats_newer(editions, *index))
+        {
+            editions.remove(oldest_repeat);
         }
 
-        let last_good = file.doubtful.as_ref().map(|doubtful| doubtful.last_good);
-        let is_spared = |hash: FileId| Some(hash) == last_good || file.kept.contains(&hash);
-        let mut dropped = editions.split_off(editions.len().min(editions_max));
-        for old in dropped.iter().filter(|old| is_spared(old.hash)) {
-            if editions.iter().all(|edition| edition.hash != old.hash) {
-                editions.push(old.clone());
+        let mut expired = editions.split_off(editions.len().min(editions_max));
+        for edition in &expired {
+            if is_spared(edition) && !contains_bytes(editions, edition.hash) {
+                editions.push(edition.clone());
             }
         }
 
         // The spared editions count among the twelve, so the oldest of the others give way to them.
         while editions.len() > EDITIONS_PER_FILE_MAX
-            && let Some(oldest) = (1..editions.len()).rfind(|at| {
-                let hash = editions[*at].hash;
-                !is_spared(hash) || editions[..*at].iter().any(|edition| edition.hash == hash)
-            })
+            && let Some(oldest) = oldest_expendable(editions, is_spared)
         {
-            dropped.push(editions.remove(oldest));
+            expired.push(editions.remove(oldest));
         }
-        dropped.retain(|old| editions.iter().all(|edition| edition.hash != old.hash));
-        self.note_expired(position, dropped);
+        expired.retain(|edition| !contains_bytes(editions, edition.hash));
+        self.note_expired(position, expired);
     }
 
     fn note_expired(&mut self, position: usize, editions: impl IntoIterator<Item = OwnEdition>) {

@@ -5,7 +5,11 @@
 //!
 //! Invariant: an edition that merely lacks a record moves to the trash, unless a link can deliver it.
 
+use dela_protocol::id::FileId;
+
 use super::Change;
+use super::editions::contains_bytes;
+use crate::trash::TrashOwner;
 use crate::{
     Context, Delivery, Effect, Fate, File, FileKey, OwnEdition, Place, Records, SignedFile,
     Standing, State, Supplier, TrashReason,
@@ -19,7 +23,7 @@ impl Change<'_> {
             self.state.description = description;
         }
 
-        let reason = match &standing {
+        let withdrawal_reason = match &standing {
             Standing::Public { .. } => None,
             // Restricted files must not be served, even while other records are missing.
             Standing::Restricted { .. } => Some(TrashReason::Restricted),
@@ -27,16 +31,17 @@ impl Change<'_> {
             Standing::Unknown => is_complete.then_some(TrashReason::Unlisted),
         };
         if let Some(files) = files {
-            if matches!(standing, Standing::Public { .. }) {
-                if is_complete || is_later(&files, self.state) {
-                    self.adopt(files, is_listed);
-                }
-            } else if reason.is_some() && !files.is_empty() {
-                // Release 0.1.0 left the files of such datasets signed.
+            let should_adopt = if matches!(standing, Standing::Public { .. }) {
+                is_complete || is_newer_than_state(&files, self.state)
+            } else {
+                // Release 0.1.0 left the files of such datasets signed, and they must reach the trash.
+                withdrawal_reason.is_some() && !files.is_empty()
+            };
+            if should_adopt {
                 self.adopt(files, is_listed);
             }
         }
-        if let Some(reason) = reason {
+        if let Some(reason) = withdrawal_reason {
             self.withdraw(reason);
         }
 
@@ -49,12 +54,15 @@ impl Change<'_> {
         let has_files = self.state.public_files().next().is_some();
         let rights = match standing {
             Standing::Restricted { rights } => rights,
-            Standing::Public { is_stated }
-                if self.context.is_complete && (is_stated || has_files) =>
-            {
+            Standing::Public { is_stated } => {
+                // A description without access rights does not lift a restriction by itself.
+                let is_known_to_be_public = self.context.is_complete && (is_stated || has_files);
+                if !is_known_to_be_public {
+                    return;
+                }
                 None
             }
-            _ => return,
+            Standing::Withdrawn | Standing::Unknown => return,
         };
         self.state.may_be_restricted = rights.is_some();
         self.state.withdrawn_rights = rights;
@@ -63,20 +71,22 @@ impl Change<'_> {
     pub(super) fn withdraw(&mut self, reason: TrashReason) {
         for position in 0..self.state.files.len() {
             let editions = core::mem::take(&mut self.state.files[position].editions);
-            self.keep_privately(position, editions, reason);
+            self.move_to_trash(position, editions, reason);
         }
     }
 
     pub(super) fn hand_over(&mut self, files: Vec<SignedFile>) {
         let editions = files.iter().flat_map(|file| &file.editions);
-        self.effects
-            .extend(editions.map(|it| Effect::Store { hash: it.hash, place: Place::Shared }));
+        self.effects.extend(
+            editions.map(|edition| Effect::Store { hash: edition.hash, place: Place::Shared }),
+        );
         self.effects.push(Effect::SignList);
-        self.adopt(files, false);
+        let is_listed = false;
+        self.adopt(files, is_listed);
     }
 
     /// Moves editions that have lost their record to the trash, except those that came from a link.
-    fn keep_privately(
+    fn move_to_trash(
         &mut self,
         position: usize,
         mut editions: Vec<OwnEdition>,
@@ -85,58 +95,80 @@ impl Change<'_> {
         let Context { dataset, now, removals, .. } = self.context;
         let file = &self.state.files[position];
         editions.retain(|edition| {
-            edition.supplier != Supplier::Link
-                || reason == TrashReason::Unlinked
+            // A link can deliver its editions again, unless it is gone or a person has trashed them.
+            let can_be_fetched_again =
+                edition.supplier == Supplier::Link && reason != TrashReason::Unlinked;
+            !can_be_fetched_again
                 || matches!(removals.fate_by_hash(&file.name, edition), Some(Fate::Trashed(_)))
         });
-        let owner = (Some(file.key), file.name.clone());
+        let owner = TrashOwner::of(file);
         self.state.add_to_trash(*dataset, owner, editions, reason, *now);
     }
 
     /// Makes the public files exactly those of a signed list.
-    fn adopt(&mut self, signed: Vec<SignedFile>, is_listed: bool) {
-        let keys = identify(self.state, &signed);
+    fn adopt(&mut self, signed_files: Vec<SignedFile>, is_listed: bool) {
+        let keys = identify_files(self.state, &signed_files);
         let before = self.state.clone();
+        let identified: Vec<(FileKey, &SignedFile)> = keys
+            .into_iter()
+            .zip(&signed_files)
+            .filter_map(|(key, signed)| Some((key?, signed)))
+            .collect();
 
-        // Lost editions keep the name under which they had their time.
-        for position in 0..self.state.files.len() {
-            let file = &self.state.files[position];
-            let listed = keys.iter().position(|key| *key == Some(file.key)).map(|at| &signed[at]);
-            let is_lost = |old: &&OwnEdition| {
-                listed.is_none_or(|listed| listed.editions.iter().all(|new| new.hash != old.hash))
-            };
-            let lost: Vec<OwnEdition> = file.editions.iter().filter(is_lost).cloned().collect();
-
-            let is_unlinked = listed.is_none() && !is_listed && file.is_from_link();
-            let reason = if is_unlinked { TrashReason::Unlinked } else { TrashReason::Unlisted };
-            if listed.is_none() {
-                self.state.files[position].editions.clear();
-            }
-            self.keep_privately(position, lost, reason);
+        // This precedes the renaming, so that lost editions keep the name under which they were public.
+        for (position, file) in before.files.iter().enumerate() {
+            let signed =
+                identified.iter().find(|(key, _)| *key == file.key).map(|(_, signed)| *signed);
+            self.trash_lost_editions(position, signed, is_listed);
         }
 
-        let identified = keys.iter().zip(&signed);
-        let names: Vec<_> =
-            identified.filter_map(|(key, file)| Some(((*key)?, file.name.clone()))).collect();
-        self.give_names(&names);
+        let new_names: Vec<_> =
+            identified.iter().map(|(key, signed)| (*key, signed.name.clone())).collect();
+        self.rename_files(&new_names);
 
-        for file in signed {
+        for signed in signed_files {
             // Its contract may have learnt from editions that are removed, so no removal is known.
-            let position = self.state.ensure_file(&file.name, None);
-
-            // Names alone may have identified it wrongly, so it gets the rules of all that it has had.
-            let local = &self.state.files[position];
-            if !shares_edition(local, &file) {
-                let key = local.key;
-                let names = file.former_names.iter().chain([&file.name]);
-                for former in names.filter_map(|name| before.file(name)) {
-                    self.state.rules.merge(key, &before.rules, former.key);
-                }
-            }
-            self.adopt_file(position, file, is_listed);
+            let position = self.state.ensure_file(&signed.name, None);
+            self.inherit_rules_by_name(position, &signed, &before);
+            self.adopt_file(position, signed, is_listed);
+            // Moving each file to the end gives them the order of the signed list.
             self.state.files[position..].rotate_left(1);
         }
         self.state.lacks_former_names = false;
+    }
+
+    /// Moves to the trash the editions of a file that its signed counterpart lacks, or all if it has none.
+    fn trash_lost_editions(
+        &mut self,
+        position: usize,
+        signed: Option<&SignedFile>,
+        is_listed: bool,
+    ) {
+        let file = &mut self.state.files[position];
+        let Some(signed) = signed else {
+            let is_unlinked = !is_listed && file.is_from_link();
+            let reason = if is_unlinked { TrashReason::Unlinked } else { TrashReason::Unlisted };
+            let editions = core::mem::take(&mut file.editions);
+            return self.move_to_trash(position, editions, reason);
+        };
+
+        let lost =
+            file.editions.iter().filter(|edition| !contains_bytes(&signed.editions, edition.hash));
+        let lost = lost.cloned().collect();
+        self.move_to_trash(position, lost, TrashReason::Unlisted);
+    }
+
+    /// Gives a file the rules of every name that it has had, unless an edition proves its identity.
+    /// Names alone may have identified it wrongly.
+    fn inherit_rules_by_name(&mut self, position: usize, signed: &SignedFile, before: &State) {
+        let file = &self.state.files[position];
+        if shares_edition(file, signed) {
+            return;
+        }
+        let names = signed.former_names.iter().chain([&signed.name]);
+        for namesake in names.filter_map(|name| before.file(name)) {
+            self.state.rules.merge(file.key, &before.rules, namesake.key);
+        }
     }
 
     fn adopt_file(&mut self, position: usize, signed: SignedFile, is_listed: bool) {
@@ -144,16 +176,16 @@ impl Change<'_> {
         let file = &self.state.files[position];
 
         // Without an edition to go by, a file whose newest is its link's has only the link's.
-        let delivered = file.link.as_ref().and_then(|link| link.delivered);
-        let is_all_linked =
-            !file.is_public() && editions.first().map(|newest| newest.hash) == delivered;
-        let trashed = self.state.trash.iter().filter(|entry| entry.file == Some(file.key));
-        let known = file.editions.iter().chain(trashed.flat_map(|entry| &entry.editions));
+        let link_hash = file.link.as_ref().and_then(|link| link.delivered);
+        let newest_hash = editions.first().map(|newest| newest.hash);
+        let are_all_from_link = is_listed || (!file.is_public() && newest_hash == link_hash);
+
+        // A signed record does not state the supplier, so that comes from what the state knows.
         for edition in &mut editions {
-            if let Some(known) = known.clone().find(|known| known.hash == edition.hash) {
+            if let Some(known) = find_local_edition(self.state, file, edition.hash) {
                 edition.supplier = known.supplier;
                 edition.former_name.clone_from(&known.former_name);
-            } else if is_listed || is_all_linked || Some(edition.hash) == delivered {
+            } else if are_all_from_link || Some(edition.hash) == link_hash {
                 edition.supplier = Supplier::Link;
             }
         }
@@ -165,91 +197,103 @@ impl Change<'_> {
     }
 }
 
+/// Returns a file's edition with these bytes, whether it is public or in the trash.
+fn find_local_edition<'a>(
+    state: &'a State,
+    file: &'a File,
+    hash: FileId,
+) -> Option<&'a OwnEdition> {
+    let entries = state.trash.iter().filter(|entry| entry.file == Some(file.key));
+    let trashed = entries.flat_map(|entry| &entry.editions);
+    file.editions.iter().chain(trashed).find(|edition| edition.hash == hash)
+}
+
 /// Ends the hold of a file that has got a later edition than it knew of.
-fn follow_new_editions(file: &mut File, before: &[OwnEdition]) {
-    let known_until = before.iter().map(|edition| edition.issued_at).max();
-    let since = known_until.or(file.hold.as_ref().map(|hold| hold.since));
-    let is_new = |edition: &&OwnEdition| {
-        Some(edition.issued_at) > since
-            || (known_until.is_some() && before.iter().all(|old| old.hash != edition.hash))
+fn follow_new_editions(file: &mut File, old_editions: &[OwnEdition]) {
+    let newest_old = old_editions.iter().map(|edition| edition.issued_at).max();
+    let known_until = newest_old.or(file.hold.as_ref().map(|hold| hold.since));
+    let is_new = |edition: &OwnEdition| {
+        let is_later = known_until.is_none_or(|known_until| edition.issued_at > known_until);
+        let has_other_bytes =
+            !old_editions.is_empty() && !contains_bytes(old_editions, edition.hash);
+        is_later || has_other_bytes
     };
-    if !file.editions.iter().any(|edition| is_new(&edition)) {
+    if !file.editions.iter().any(is_new) {
         return;
     }
 
-    let hold = file.hold.take();
-    for edition in &mut file.editions {
-        if let Some(hold) = hold.as_ref().filter(|hold| hold.hash == edition.hash) {
+    // The held edition may be among the new ones, because it has been accepted since.
+    if let Some(hold) = file.hold.take() {
+        for edition in file.editions.iter_mut().filter(|edition| edition.hash == hold.hash) {
             edition.supplier = hold.supplier;
         }
     }
-
-    let withheld = file.job.as_ref().and_then(|feed| feed.withheld);
-    let mut new_editions = file.editions.iter().filter(is_new);
-    if let Some(accepted) = new_editions.find(|edition| Some(edition.hash) == withheld)
-        && let Some(feed) = &mut file.job
+    if let Some(feed) = &mut file.job
+        && let Some(withheld) = feed.withheld
+        && file.editions.iter().any(|edition| edition.hash == withheld && is_new(edition))
     {
-        feed.deliver(Delivery { fetched: accepted.hash, edition: accepted.hash });
+        feed.deliver(Delivery { fetched: withheld, edition: withheld });
     }
 }
 
 /// Returns whether a list is newer than the state, although the catalogue is incomplete.
-fn is_later(signed: &[SignedFile], state: &State) -> bool {
+fn is_newer_than_state(signed: &[SignedFile], state: &State) -> bool {
     let own = state.files.iter().flat_map(|file| &file.editions);
     let listed = signed.iter().flat_map(|file| &file.editions);
     listed.map(|edition| edition.issued_at).max() > own.map(|edition| edition.issued_at).max()
 }
 
 fn shares_edition(file: &File, signed: &SignedFile) -> bool {
-    let is_same = |own: &OwnEdition| {
-        signed.editions.iter().any(|it| (it.hash, it.issued_at) == (own.hash, own.issued_at))
+    signed.editions.iter().any(|edition| file.lists(edition))
+}
+
+/// Returns whether a file has, under one of a signed file's names, the bytes of one of its editions.
+/// An edition that returns from the trash, or whose file is renamed, may get another time.
+fn shares_bytes(state: &State, file: &File, signed: &SignedFile) -> bool {
+    let matches_signed = |name: &String, editions: &[OwnEdition]| {
+        let is_signed_name = *name == signed.name || signed.former_names.contains(name);
+        is_signed_name
+            && editions.iter().any(|edition| contains_bytes(&signed.editions, edition.hash))
     };
-    file.editions.iter().any(is_same)
+    let mut entries = state.trash.iter().filter(|entry| entry.file == Some(file.key));
+    entries.any(|entry| matches_signed(&entry.name, &entry.editions))
+        || matches_signed(&file.name, &file.editions)
+}
+
+/// Returns whether a signed file has a file's held edition. A hold in a backup may have been accepted since.
+fn has_accepted_hold(file: &File, signed: &SignedFile) -> bool {
+    let Some(hold) = &file.hold else { return false };
+    signed
+        .editions
+        .iter()
+        .any(|edition| edition.hash == hold.hash && edition.issued_at >= hold.since)
 }
 
 /// A test of whether a signed file is a file of the state.
 type Evidence<'a> = &'a dyn Fn(&File, &SignedFile) -> bool;
 
 /// Finds the file that each signed file is, by the strongest evidence first.
-fn identify(state: &State, signed: &[SignedFile]) -> Vec<Option<FileKey>> {
-    // An edition that returns from the trash, or whose file is renamed, may get another time.
-    let has_bytes = |file: &File, signed: &SignedFile| {
-        let is_named = |name: &String| *name == signed.name || signed.former_names.contains(name);
-        let entries = state.trash.iter().filter(|entry| entry.file == Some(file.key));
-        let trashed = entries.map(|entry| (&entry.name, &entry.editions));
-        let lists = trashed.chain([(&file.name, &file.editions)]);
-        let mut editions =
-            lists.filter(|(name, _)| is_named(name)).flat_map(|(_, editions)| editions);
-        editions.any(|local| signed.editions.iter().any(|listed| listed.hash == local.hash))
-    };
-    // A hold in a backup may have been accepted since.
-    let has_accepted_hold = |file: &File, signed: &SignedFile| {
-        file.hold.as_ref().is_some_and(|hold| {
-            signed
-                .editions
-                .iter()
-                .any(|listed| listed.hash == hold.hash && listed.issued_at >= hold.since)
-        })
-    };
-    let evidence: [Evidence<'_>; 8] = [
+fn identify_files(state: &State, signed_files: &[SignedFile]) -> Vec<Option<FileKey>> {
+    let strongest_first: [Evidence<'_>; 8] = [
         &|file, signed| file.name == signed.name && shares_edition(file, signed),
         &shares_edition,
-        &|file, signed| file.is_public() && has_bytes(file, signed),
-        &has_bytes,
+        &|file, signed| file.is_public() && shares_bytes(state, file, signed),
+        &|file, signed| shares_bytes(state, file, signed),
         &has_accepted_hold,
         &|file, signed| file.is_public() && file.name == signed.name,
         &|file, signed| file.is_public() && signed.former_names.contains(&file.name),
         &|file, signed| signed.former_names.contains(&file.name),
     ];
 
-    let mut keys = vec![None; signed.len()];
-    for is_same in evidence {
-        for (position, signed) in signed.iter().enumerate() {
-            if keys[position].is_none() {
-                let candidates = state.files.iter().filter(|file| is_same(file, signed));
+    // Each kind of evidence is tried on all signed files before a weaker one may claim a file.
+    let mut keys = vec![None; signed_files.len()];
+    for is_same_file in strongest_first {
+        for (index, signed) in signed_files.iter().enumerate() {
+            if keys[index].is_none() {
+                let candidates = state.files.iter().filter(|file| is_same_file(file, signed));
                 let unclaimed =
                     candidates.map(|file| file.key).find(|key| !keys.contains(&Some(*key)));
-                keys[position] = unclaimed;
+                keys[index] = unclaimed;
             }
         }
     }

@@ -59,9 +59,11 @@ impl State {
             return Ok(WayBack::AsFile(name.to_owned()));
         };
 
-        let time_of = |editions: &[OwnEdition]| editions.first().map(|edition| edition.issued_at);
+        let newest_time =
+            |editions: &[OwnEdition]| editions.first().map(|edition| edition.issued_at);
         let was_removed = entry.is_some_and(|entry| entry.reason == TrashReason::Removed);
-        if was_removed && time_of(&file.editions) < time_of(editions) {
+        let are_newer_than_file = newest_time(editions) > newest_time(&file.editions);
+        if was_removed && are_newer_than_file {
             // The file may have gone back to an earlier name together with an earlier edition.
             let free_name = former_name.filter(|name| self.public_file(name).is_none());
             let to = chosen_name.or(free_name).unwrap_or(name);
@@ -71,9 +73,9 @@ impl State {
             return Ok(WayBack::AsRepair(name.to_owned()));
         }
 
-        let is_own = owner.is_some_and(|owner| owner.key == file.key);
-        let has_room = file.editions.len() < EDITIONS_PER_FILE_MAX;
-        if was_removed && is_own && editions.len() == 1 && has_room {
+        let returns_to_owner = owner.is_some_and(|owner| owner.key == file.key);
+        let fits_in_history = editions.len() == 1 && file.editions.len() < EDITIONS_PER_FILE_MAX;
+        if was_removed && returns_to_owner && fits_in_history {
             return Ok(WayBack::AsEarlier(name.to_owned()));
         }
         Err(Refusal::NameTaken(name.to_owned()))
@@ -82,51 +84,71 @@ impl State {
 
 impl Change<'_> {
     pub(super) fn restore(&mut self, returning: Return) -> Result<(), Refusal> {
-        let Return { entry: id, name, mut editions, rules } = returning;
+        let Return { entry: entry_id, name: chosen_name, mut editions, rules } = returning;
         // A person wants these back, so they are no longer mere copies of a link's file.
         for edition in editions.iter_mut().filter(|edition| edition.supplier == Supplier::Link) {
             edition.supplier = Supplier::Upload;
         }
-        let entry = id.as_ref().and_then(|id| self.state.trash_entry(id)).cloned();
-        if let (Some(id), None) = (id, &entry) {
-            return Err(Refusal::Outdated(name.unwrap_or(id)));
+
+        let entry = entry_id.as_ref().and_then(|id| self.state.trash_entry(id)).cloned();
+        if let Some(id) = entry_id
+            && entry.is_none()
+        {
+            return Err(Refusal::Outdated(chosen_name.unwrap_or(id)));
         }
-        let way = self.state.way_back(entry.as_ref(), name.as_deref(), &editions)?;
+        let way = self.state.way_back(entry.as_ref(), chosen_name.as_deref(), &editions)?;
         let owner = entry.as_ref().and_then(|entry| entry.file);
 
         for edition in &editions {
             self.effects.push(Effect::Store { hash: edition.hash, place: Place::Shared });
         }
         self.effects.push(Effect::SignList);
-        self.state.trash.retain(|other| entry.as_ref().is_none_or(|entry| entry.id != other.id));
+        if let Some(entry) = &entry {
+            self.state.trash.retain(|other| other.id != entry.id);
+        }
 
-        let position = match &way {
-            WayBack::AsRepair(_) => return Ok(()),
+        let Some(position) = self.prepare_destination(&way, owner)? else { return Ok(()) };
+        let destination = self.state.files[position].key;
+        if chosen_name.is_none() {
+            self.reassign_sibling_entries(owner, destination);
+        }
+
+        // Under another name, the editions still follow the rules of the file that they came from.
+        let follows_rules_of = |key: FileKey| self.state.rules.allow(key, &rules);
+        if !(owner.is_none_or(follows_rules_of) && follows_rules_of(destination)) {
+            return Err(Refusal::NotRedacted(way.name().to_owned()));
+        }
+        if let Some(owner) = owner.filter(|owner| *owner != destination) {
+            self.state.rules.inherit(destination, owner);
+        }
+
+        self.insert_returning(position, &way, editions);
+        Ok(())
+    }
+
+    /// Returns the position of the file that gets the editions, or `None` if it has them already.
+    fn prepare_destination(
+        &mut self,
+        way: &WayBack,
+        owner: Option<FileKey>,
+    ) -> Result<Option<usize>, Refusal> {
+        let position = match way {
+            WayBack::AsRepair(_) => return Ok(None),
             WayBack::AsFile(name) => self.reopen_file(owner, name)?,
             WayBack::AsEarlier(name) => self.public_position(name)?,
             WayBack::AsNewest { from, to } => {
                 if from != to {
-                    self.rename(from, to, true)?;
+                    let is_undone_by_revert = true;
+                    self.rename(from, to, is_undone_by_revert)?;
                 }
                 self.public_position(to)?
             }
         };
+        Ok(Some(position))
+    }
 
-        if name.is_none() {
-            self.join_entries(owner, self.state.files[position].key);
-        }
-
-        // Under another name, the editions still follow the rules of the file that they came from.
+    fn insert_returning(&mut self, position: usize, way: &WayBack, editions: Vec<OwnEdition>) {
         let file = &mut self.state.files[position];
-        let is_allowed = |key: FileKey| self.state.rules.allow(key, &rules);
-        if !(owner.is_none_or(is_allowed) && is_allowed(file.key)) {
-            return Err(Refusal::NotRedacted(way.name().to_owned()));
-        }
-        if let Some(owner) = owner.filter(|owner| *owner != file.key) {
-            let known = self.state.rules.clone();
-            self.state.rules.merge(file.key, &known, owner);
-        }
-
         match way {
             WayBack::AsEarlier(_) => insert_earlier(file, editions),
             WayBack::AsNewest { .. } => {
@@ -134,14 +156,13 @@ impl Change<'_> {
                 file.editions.splice(..0, editions);
                 self.expire(position, EDITIONS_PER_FILE_MAX);
             }
-            _ => file.editions = editions,
+            WayBack::AsFile(_) | WayBack::AsRepair(_) => file.editions = editions,
         }
-        Ok(())
     }
 
     /// An entry can join the file that has taken its name. Its file's other entries then belong to that
     /// one too, or they would return as a second copy.
-    fn join_entries(&mut self, owner: Option<FileKey>, joined: FileKey) {
+    fn reassign_sibling_entries(&mut self, owner: Option<FileKey>, joined: FileKey) {
         let is_sibling = |entry: &&mut TrashEntry| {
             owner.is_some() && entry.file == owner && entry.reason != TrashReason::Superseded
         };
@@ -152,15 +173,16 @@ impl Change<'_> {
 
     /// Returns the position of the file that an entry becomes. That is its own, if it is not public.
     fn reopen_file(&mut self, owner: Option<FileKey>, name: &str) -> Result<usize, Refusal> {
-        let owner =
-            owner.and_then(|key| self.state.file_by_key(key)).filter(|file| !file.is_public());
-        if let Some(key) = owner.map(|file| file.key) {
-            self.give_name(key, name);
-            let position = self.file_named(name);
-            self.state.files[position].hold.take_if(|hold| hold.name != name);
-            return self.append_to_list(position);
-        }
-        self.place_for_new_file(name)
+        let owner = owner.and_then(|key| self.state.file_by_key(key));
+        let Some(unpublished_owner) = owner.filter(|file| !file.is_public()) else {
+            return self.position_for_new_edition(name);
+        };
+
+        self.rename_file(unpublished_owner.key, name);
+        let position = self.ensure_file_named(name);
+        // Accepting a hold under another name would undo the renaming.
+        self.state.files[position].hold.take_if(|hold| hold.name != name);
+        self.append_to_list(position)
     }
 
     pub(super) fn drop_recovered(&mut self, id: &str) {

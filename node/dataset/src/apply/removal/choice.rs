@@ -6,7 +6,7 @@ use dela_protocol::id::FileId;
 use dela_protocol::removal::name_hash;
 use dela_protocol::time::Timestamp;
 
-use crate::{Disposal, FileKey, OwnEdition, Removals, State, TrashEntry, TrashReason};
+use crate::{Disposal, FileKey, OwnEdition, Removals, State, TrashReason};
 
 /// An edition to remove.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -28,48 +28,52 @@ impl Target {
     }
 }
 
+/// Returns the editions of the file `name` that were removed, but not as personal data.
+fn already_removed(name: &str, removals: &Removals) -> impl Iterator<Item = Target> {
+    let hash = name_hash(name);
+    let ordinary = removals
+        .of_dataset()
+        .filter(move |removal| !removal.is_personal_data && removal.name == hash);
+    ordinary.map(|removal| Target {
+        name: name.to_owned(),
+        hash: removal.file,
+        bytes: 0,
+        issued_at: removal.through,
+    })
+}
+
 impl State {
-    /// Returns the editions that the removal of the file `name` covers, or those with the hash `only`.
+    /// Returns the editions that the removal of the file `name` covers, or those with the hash `only_hash`.
     pub fn targets(
         &self,
         name: &str,
-        only: Option<FileId>,
+        only_hash: Option<FileId>,
         disposal: Disposal,
         removals: &Removals,
     ) -> Vec<Target> {
-        let is_selected = |hash: FileId| only.is_none_or(|only| only == hash);
-        let public = self.file(name).into_iter().flat_map(|file| &file.editions);
-        let mut targets: Vec<Target> = public
-            .filter(|edition| is_selected(edition.hash))
-            .map(|edition| Target::new(name, edition))
-            .collect();
+        let is_selected = |hash: FileId| only_hash.is_none_or(|only_hash| only_hash == hash);
+        let select =
+            |edition: &OwnEdition| is_selected(edition.hash).then(|| Target::new(name, edition));
+
+        let public_editions = self.file(name).into_iter().flat_map(|file| &file.editions);
+        let mut targets: Vec<Target> = public_editions.filter_map(select).collect();
         if disposal == Disposal::Trash {
             return targets;
         }
 
         // Superseded editions still belong to the public file. The rest of the trash has left it.
-        let takes_all = targets.is_empty() || disposal == Disposal::PersonalData;
-        let is_taken = |entry: &&TrashEntry| takes_all || entry.reason == TrashReason::Superseded;
-        let trashed = self.trash_of(name).filter(is_taken).flat_map(|entry| &entry.editions);
-        targets.extend(
-            trashed
-                .filter(|edition| is_selected(edition.hash))
-                .map(|edition| Target::new(name, edition)),
-        );
+        let takes_whole_trash = targets.is_empty() || disposal == Disposal::PersonalData;
+        for entry in self.trash_of(name) {
+            if takes_whole_trash || entry.reason == TrashReason::Superseded {
+                targets.extend(entry.editions.iter().filter_map(select));
+            }
+        }
 
         // Personal data may be noticed after an ordinary removal, or after the edition has expired.
         if targets.is_empty() && disposal == Disposal::PersonalData {
-            let hash = name_hash(name);
-            let removed = removals.of_dataset().filter(|removal| {
-                !removal.is_personal_data && removal.name == hash && is_selected(removal.file)
-            });
-            targets.extend(removed.map(|removal| Target {
-                name: name.to_owned(),
-                hash: removal.file,
-                bytes: 0,
-                issued_at: removal.through,
-            }));
-            targets.extend(self.expired_targets().filter(|target| Some(target.hash) == only));
+            targets
+                .extend(already_removed(name, removals).filter(|target| is_selected(target.hash)));
+            targets.extend(self.expired_targets().filter(|target| Some(target.hash) == only_hash));
         }
         targets
     }
