@@ -46,27 +46,27 @@ pub(crate) fn parse(
     purpose: Purpose,
     kind: TransportKind,
 ) -> Result<Multiaddr, NetworkError> {
-    let invalid = |reason: String| NetworkError::Address {
+    let invalid_address = |reason: String| NetworkError::Address {
         address: text.chars().take(200).collect(),
         purpose: purpose.text(),
         reason,
         example: suggestion(text, kind).unwrap_or_else(|| purpose.example(kind).to_owned()),
     };
 
-    let address: Multiaddr = text.parse().map_err(|error| invalid(format!("{error}")))?;
-    if !has_form(&address, kind) {
-        return Err(invalid("its transport is not supported".to_owned()));
+    let address: Multiaddr = text.parse().map_err(|error| invalid_address(format!("{error}")))?;
+    if !is_supported(&address, kind) {
+        return Err(invalid_address("its transport is not supported".to_owned()));
     }
-    if purpose == Purpose::Listen && is_web(&address) {
-        return Err(invalid("WebSocket peers connect to the `http` address".to_owned()));
+    if purpose == Purpose::Listen && is_websocket(&address) {
+        return Err(invalid_address("WebSocket peers connect to the `http` address".to_owned()));
     }
     if purpose != Purpose::Listen && !is_specific(&address) {
-        return Err(invalid("it is not a specific host and port".to_owned()));
+        return Err(invalid_address("it is not a specific host and port".to_owned()));
     }
     if let Some(Protocol::P2p(peer)) = address.iter().last()
         && node_of(&peer).is_none()
     {
-        return Err(invalid("its peer id is not an Ed25519 key".to_owned()));
+        return Err(invalid_address("its peer id is not an Ed25519 key".to_owned()));
     }
     Ok(address)
 }
@@ -97,45 +97,48 @@ fn suggestion(text: &str, kind: TransportKind) -> Option<String> {
     let (host, port) = text.rsplit_once(':')?;
     let port: u16 = port.parse().ok()?;
     let is_name_character = |c: char| c.is_ascii_alphanumeric() || c == '.' || c == '-';
-    (!host.is_empty() && host.chars().all(is_name_character))
-        .then(|| format!("/dns/{host}/tcp/{port}"))
+    let is_host_name = !host.is_empty() && host.chars().all(is_name_character);
+    is_host_name.then(|| format!("/dns/{host}/tcp/{port}"))
 }
 
 /// Returns whether the transport supports an address of this form.
-pub(crate) fn has_form(address: &Multiaddr, kind: TransportKind) -> bool {
-    let mut parts = address.iter();
-    let has_transport = match (kind, parts.next()) {
-        (TransportKind::Memory, Some(Protocol::Memory(_))) => true,
-        (
-            TransportKind::Tcp,
-            Some(
-                Protocol::Ip4(_)
-                | Protocol::Ip6(_)
-                | Protocol::Dns(_)
-                | Protocol::Dns4(_)
-                | Protocol::Dns6(_),
-            ),
-        ) => matches!(parts.next(), Some(Protocol::Tcp(_))),
-        _ => false,
-    };
+pub(crate) fn is_supported(address: &Multiaddr, kind: TransportKind) -> bool {
+    let mut parts: Vec<_> = address.iter().collect();
+    parts.pop_if(|last| matches!(last, Protocol::P2p(_)));
 
-    let rest: Vec<_> = parts.collect();
-    let rest = match rest.split_last() {
-        Some((Protocol::P2p(_), rest)) => rest,
-        _ => &rest,
-    };
-    // Reject paths, so that a peer cannot make this node request arbitrary URLs.
-    let is_web = match rest {
-        [Protocol::Ws(path) | Protocol::Wss(path)] | [Protocol::Tls, Protocol::Ws(path)] => {
-            kind == TransportKind::Tcp && path == "/"
+    match (kind, parts.as_slice()) {
+        (TransportKind::Memory, [Protocol::Memory(_)]) => true,
+        (TransportKind::Tcp, [host, Protocol::Tcp(_), upper_layers @ ..]) => {
+            is_host(host) && (upper_layers.is_empty() || is_websocket_at_root(upper_layers))
         }
         _ => false,
-    };
-    has_transport && (rest.is_empty() || is_web)
+    }
+}
+
+fn is_host(part: &Protocol<'_>) -> bool {
+    matches!(
+        part,
+        Protocol::Ip4(_)
+            | Protocol::Ip6(_)
+            | Protocol::Dns(_)
+            | Protocol::Dns4(_)
+            | Protocol::Dns6(_)
+    )
+}
+
+/// Returns whether these layers are a WebSocket without a path. With a path, a peer could make this
+/// node request arbitrary URLs.
+fn is_websocket_at_root(layers: &[Protocol<'_>]) -> bool {
+    match layers {
+        [Protocol::Ws(path) | Protocol::Wss(path)] | [Protocol::Tls, Protocol::Ws(path)] => {
+            path == "/"
+        }
+        _ => false,
+    }
 }
 
 /// Returns whether this is a WebSocket address.
-pub(crate) fn is_web(address: &Multiaddr) -> bool {
+pub(crate) fn is_websocket(address: &Multiaddr) -> bool {
     address.iter().any(|part| matches!(part, Protocol::Ws(_) | Protocol::Wss(_)))
 }
 
@@ -166,16 +169,16 @@ pub fn check_peer_address(text: &str) -> Result<(), NetworkError> {
 
 /// Returns the addresses that other nodes can dial, the most widely reachable first.
 pub fn widest_first(addresses: Vec<String>) -> Vec<String> {
-    let read = addresses.into_iter().filter_map(|text| text.parse::<Multiaddr>().ok());
-    let mut places: Vec<Multiaddr> = read.filter(is_specific).collect();
-    places.sort_by_key(|place| core::cmp::Reverse(reach(place)));
-    places.dedup();
-    places.iter().map(ToString::to_string).collect()
+    let parsed = addresses.into_iter().filter_map(|text| text.parse::<Multiaddr>().ok());
+    let mut dialable: Vec<Multiaddr> = parsed.filter(is_specific).collect();
+    dialable.sort_by_key(|address| core::cmp::Reverse(reach(address)));
+    dialable.dedup();
+    dialable.iter().map(ToString::to_string).collect()
 }
 
 /// Returns whether an address is reachable only from this machine.
 pub fn stays_on_this_machine(text: &str) -> bool {
-    text.parse().is_ok_and(|place| reach(&place) == Reach::Machine)
+    text.parse().is_ok_and(|address| reach(&address) == Reach::Machine)
 }
 
 /// The scope of an address: loopback, private network or internet.
@@ -204,8 +207,9 @@ fn reach_of_ip(ip: IpAddr) -> Reach {
         IpAddr::V4(ip) => {
             // 100.64.0.0/10 is the shared address space for carrier-grade NAT.
             let [first, second, ..] = ip.octets();
-            let shared = first == 100 && (64..128).contains(&second);
-            if ip.is_private() || ip.is_link_local() || shared { Reach::Site } else { Reach::World }
+            let is_behind_carrier_nat = first == 100 && (64..128).contains(&second);
+            let is_local = ip.is_private() || ip.is_link_local() || is_behind_carrier_nat;
+            if is_local { Reach::Site } else { Reach::World }
         }
         IpAddr::V6(ip) if ip.is_unique_local() || ip.is_unicast_link_local() => Reach::Site,
         IpAddr::V6(_) => Reach::World,
@@ -214,11 +218,12 @@ fn reach_of_ip(ip: IpAddr) -> Reach {
 
 fn reach_of_name(name: &str) -> Reach {
     let name = name.to_ascii_lowercase();
-    match name.rsplit_once('.').map_or(name.as_str(), |(_, top)| top) {
+    let last_label = name.rsplit_once('.').map_or(name.as_str(), |(_, label)| label);
+    match last_label {
         "localhost" => Reach::Machine,
         // These suffixes, and single-label names, only resolve within one network.
         "local" | "internal" | "lan" => Reach::Site,
-        top if top == name => Reach::Site,
+        _ if !name.contains('.') => Reach::Site,
         _ => Reach::World,
     }
 }
@@ -235,51 +240,64 @@ pub(crate) enum Group {
 /// Returns the network group of a public address. Loopback and private addresses have none, because
 /// many nodes there are no sign of an attack.
 pub(crate) fn group(address: &Multiaddr) -> Option<Group> {
-    // The groups are the /16 network for IPv4, and the /32 network for IPv6.
-    let ip_group = |ip: IpAddr| match ip.to_canonical() {
-        IpAddr::V4(ip) => {
-            let [first, second, ..] = ip.octets();
-            Group::V4([first, second])
-        }
-        IpAddr::V6(ip) => {
-            let [a, b, c, d, ..] = ip.octets();
-            Group::V6([a, b, c, d])
-        }
-    };
-
     if reach(address) != Reach::World {
         return None;
     }
     match address.iter().next()? {
-        Protocol::Ip4(ip) => Some(ip_group(ip.into())),
-        Protocol::Ip6(ip) => Some(ip_group(ip.into())),
+        Protocol::Ip4(ip) => Some(group_of_ip(ip.into())),
+        Protocol::Ip6(ip) => Some(group_of_ip(ip.into())),
         Protocol::Dns(name) | Protocol::Dns4(name) | Protocol::Dns6(name) => {
-            let name = name.trim_end_matches('.').to_ascii_lowercase();
-            // A name's group is its last two labels, such as `example.se`.
-            let start = name.rmatch_indices('.').nth(1).map_or(0, |(dot, _)| dot + 1);
-            Some(Group::Name(name.get(start..).unwrap_or_default().to_owned()))
+            Some(group_of_name(&name))
         }
         _ => None,
     }
 }
 
+/// Returns the /16 network of an IPv4 address, or the /32 network of an IPv6 address.
+fn group_of_ip(ip: IpAddr) -> Group {
+    match ip.to_canonical() {
+        IpAddr::V4(ip) => {
+            let [first, second, ..] = ip.octets();
+            Group::V4([first, second])
+        }
+        IpAddr::V6(ip) => {
+            let [first, second, third, fourth, ..] = ip.octets();
+            Group::V6([first, second, third, fourth])
+        }
+    }
+}
+
+/// Returns the last two labels of a name, such as `example.se`.
+fn group_of_name(name: &str) -> Group {
+    let name = name.trim_end_matches('.').to_ascii_lowercase();
+    let second_last_dot = name.rmatch_indices('.').nth(1);
+    let start = second_last_dot.map_or(0, |(index, _)| index + 1);
+    Group::Name(name.get(start..).unwrap_or_default().to_owned())
+}
+
 /// Returns an id for the subnet of an address, which is an IPv4 /24 or an IPv6 /48: the size that
 /// one subscriber has. Loopback counts as a subnet too.
-pub(crate) fn network(address: &Multiaddr) -> Option<u64> {
+pub(crate) fn subnet_id(address: &Multiaddr) -> Option<u64> {
+    const IPV4_HOST_BITS: u32 = 32 - 24;
+    const IPV6_HOST_BITS: u32 = 128 - 48;
+    /// Keeps the ids of IPv6 subnets apart from those of IPv4 subnets.
+    const IPV6_FLAG: u64 = 1 << 63;
+
     let ip = address.iter().find_map(|part| match part {
         Protocol::Ip4(ip) => Some(IpAddr::from(ip)),
         Protocol::Ip6(ip) => Some(ip.into()),
         _ => None,
     })?;
     Some(match ip.to_canonical() {
-        IpAddr::V4(ip) => u64::from(ip.to_bits() >> 8),
-        // The top bit keeps IPv6 ids apart from IPv4 ids.
-        IpAddr::V6(ip) => (1 << 63) | u64::try_from(ip.to_bits() >> 80).unwrap_or_default(),
+        IpAddr::V4(ip) => u64::from(ip.to_bits() >> IPV4_HOST_BITS),
+        IpAddr::V6(ip) => {
+            IPV6_FLAG | u64::try_from(ip.to_bits() >> IPV6_HOST_BITS).unwrap_or_default()
+        }
     })
 }
 
 /// Parses the addresses of a node record, skipping those that this version cannot parse.
-pub(crate) fn read(texts: &[String]) -> Vec<Multiaddr> {
+pub(crate) fn parse_all(texts: &[String]) -> Vec<Multiaddr> {
     texts.iter().filter_map(|text| text.parse().ok()).collect()
 }
 
@@ -288,26 +306,32 @@ pub(crate) fn read(texts: &[String]) -> Vec<Multiaddr> {
 /// A record is shared only where all its addresses are reachable. With both private and public
 /// addresses, it would either leak the private ones or stay on the private network. Nearby peers
 /// can use the public addresses too.
-pub(crate) fn widest(own: impl Iterator<Item = Multiaddr>) -> Vec<String> {
-    let mut places: Vec<Multiaddr> = Vec::new();
-    for place in own.map(without_peer).filter(is_specific) {
-        if !places.contains(&place) && place.to_string().len() <= NODE_ADDRESS_BYTES_MAX {
-            places.push(place);
+pub(crate) fn widest(own_addresses: impl Iterator<Item = Multiaddr>) -> Vec<String> {
+    let mut candidates: Vec<Multiaddr> = Vec::new();
+    for address in own_addresses.map(without_peer).filter(is_specific) {
+        if !candidates.contains(&address) && address.to_string().len() <= NODE_ADDRESS_BYTES_MAX {
+            candidates.push(address);
         }
     }
 
-    let widest = places.iter().map(reach).max();
-    let signed = places.into_iter().filter(|place| Some(reach(place)) == widest);
-    let mut bytes = 0;
-    signed
-        .map(|place| place.to_string())
-        .take(NODE_ADDRESSES_MAX)
-        .take_while(|text| {
-            bytes += text.len() + 3;
-            bytes <= NODE_RECORD_BYTES_MAX - ENVELOPE_BYTES
-        })
-        .collect()
+    let widest_reach = candidates.iter().map(reach).max();
+    candidates.retain(|address| Some(reach(address)) == widest_reach);
+
+    let mut chosen = Vec::new();
+    let mut record_bytes = ENVELOPE_BYTES;
+    for address in candidates.iter().take(NODE_ADDRESSES_MAX) {
+        let text = address.to_string();
+        record_bytes += text.len() + TEXT_HEADER_BYTES;
+        if record_bytes > NODE_RECORD_BYTES_MAX {
+            break;
+        }
+        chosen.push(text);
+    }
+    chosen
 }
+
+/// The size of the CBOR header of an address.
+const TEXT_HEADER_BYTES: usize = 3;
 
 /// The size of a node record without its addresses: signature, ids, times and CBOR framing.
 const ENVELOPE_BYTES: usize = 200;
@@ -331,8 +355,8 @@ pub(crate) fn split(mut address: Multiaddr) -> (Multiaddr, Option<PeerId>) {
 
 /// Returns an address without the `/p2p/<id>` at its end.
 pub(crate) fn without_peer(address: Multiaddr) -> Multiaddr {
-    let (place, _) = split(address);
-    place
+    let (bare_address, _) = split(address);
+    bare_address
 }
 
 /// Returns the node id in a peer id. Node ids are Ed25519 keys, which a peer id embeds unhashed.
@@ -488,7 +512,7 @@ mod tests {
 
     #[test]
     fn a_network_is_an_ipv4_24_or_ipv6_48_prefix() {
-        let network_of = |text: &str| network(&text.parse().unwrap());
+        let network_of = |text: &str| subnet_id(&text.parse().unwrap());
 
         assert_eq!(network_of("/ip4/192.0.2.7/tcp/1"), network_of("/ip6/::ffff:192.0.2.99/tcp/9"));
         assert_ne!(network_of("/ip4/192.0.2.7/tcp/1"), network_of("/ip4/192.0.3.7/tcp/1"));

@@ -33,13 +33,13 @@ use dela_protocol::time::Timestamp;
 use libp2p::{Multiaddr, PeerId};
 
 use crate::address::{Group, Reach};
-use crate::dialler::LASTING;
+use crate::dialler::{LASTING, exponential_backoff};
 use crate::rng::Rng;
 use crate::{TransportKind, address};
 
 /// How many observed addresses are kept per node, in addition to those in its record: IPv4 and
 /// IPv6, private and public.
-const PLACES_MAX: usize = 4;
+const OBSERVED_MAX: usize = 4;
 
 /// The maximum number of unreached nodes from one source: half the book. That is the design size of
 /// 2,000 nodes, because a new node learns all of them from a single seed.
@@ -107,7 +107,7 @@ pub(crate) struct BookEntry {
     /// The record's addresses that the transport supports.
     claimed: Vec<Multiaddr>,
     /// The addresses at which it was seen, most recent first.
-    places: Vec<Multiaddr>,
+    observed: Vec<Multiaddr>,
     /// The network group of its current addresses.
     group: Option<Group>,
     source: Source,
@@ -131,13 +131,13 @@ impl BookEntry {
 
     /// Returns the addresses to dial: the observed ones first, then those in its record.
     pub(crate) fn addresses(&self) -> Vec<Multiaddr> {
-        let claimed = self.claimed.iter().filter(|place| !self.places.contains(place));
-        self.places.iter().chain(claimed).cloned().collect()
+        let claimed = self.claimed.iter().filter(|address| !self.observed.contains(address));
+        self.observed.iter().chain(claimed).cloned().collect()
     }
 
     /// Returns the addresses to tell others: those in its record, and the one where it was last reached.
     pub(crate) fn current_addresses(&self) -> Vec<Multiaddr> {
-        self.places.iter().take(1).chain(&self.claimed).cloned().collect()
+        self.observed.iter().take(1).chain(&self.claimed).cloned().collect()
     }
 
     pub(crate) fn agency(&self) -> Option<AgencyId> {
@@ -149,8 +149,32 @@ impl BookEntry {
     }
 
     pub(crate) fn is_due(&self, now: Instant) -> bool {
-        let at = self.not_before.max(self.foreign_until);
-        at.is_none_or(|at| at <= now) && !(self.places.is_empty() && self.claimed.is_empty())
+        self.has_address() && self.next_dial_at().is_none_or(|dial_at| dial_at <= now)
+    }
+
+    /// Returns the end of the backoff, or of the time for which a foreign node is not dialled.
+    fn next_dial_at(&self) -> Option<Instant> {
+        self.not_before.max(self.foreign_until)
+    }
+
+    fn has_address(&self) -> bool {
+        !self.observed.is_empty() || !self.claimed.is_empty()
+    }
+
+    /// Returns whether its record has expired, and it was never reached or has long been silent.
+    fn is_long_gone(&self, now: Timestamp) -> bool {
+        let last_seen = self.record().map(NodeRecord::issued_at).max(self.reached_at);
+        let is_silent = last_seen.is_none_or(|seen_at| now.since(seen_at) >= KEPT_FOR);
+        !self.is_current(now) && (!self.was_reached() || is_silent)
+    }
+
+    /// Returns whether it was never reached, and is halfway to being removed for that.
+    fn is_failing(&self) -> bool {
+        !self.was_reached() && self.failures >= FAILURES_MAX / 2
+    }
+
+    fn is_unreached_from(&self, source: &Source) -> bool {
+        !self.was_reached() && self.source == *source
     }
 
     fn is_current(&self, now: Timestamp) -> bool {
@@ -163,13 +187,13 @@ impl BookEntry {
 
     /// Recomputes `group` after the addresses have changed.
     fn update_group(&mut self) {
-        self.group = self.places.iter().chain(&self.claimed).find_map(address::group);
+        self.group = self.observed.iter().chain(&self.claimed).find_map(address::group);
     }
 
-    fn add_observed(&mut self, place: Multiaddr) {
-        self.places.retain(|known| *known != place);
-        self.places.insert(0, place);
-        self.places.truncate(PLACES_MAX);
+    fn add_observed(&mut self, address: Multiaddr) {
+        self.observed.retain(|known| *known != address);
+        self.observed.insert(0, address);
+        self.observed.truncate(OBSERVED_MAX);
         self.update_group();
     }
 }
@@ -216,7 +240,7 @@ impl AddressBook {
 
     /// Sets this node's own record.
     pub(crate) fn set_own_record(&mut self, record: NodeRecord) {
-        let addresses = address::read(record.addresses());
+        let addresses = address::parse_all(record.addresses());
         self.own_record = Some(SignedRecord::new(record, &addresses));
         self.revision += 1;
     }
@@ -226,19 +250,19 @@ impl AddressBook {
         self.own_record.as_ref().map(|held| &held.record)
     }
 
-    /// Adds a record with a verified signature, received from a peer at `place`. `keep` selects the
+    /// Adds a record with a verified signature, received from a peer at `sender_address`. `is_protected` selects the
     /// nodes that must not be evicted: seeds and connected peers.
     pub(crate) fn learn(
         &mut self,
         record: NodeRecord,
-        (sender, place): (PeerId, &Multiaddr),
-        keep: impl Fn(&PeerId) -> bool,
+        (sender, sender_address): (PeerId, &Multiaddr),
+        is_protected: impl Fn(&PeerId) -> bool,
         now: Now,
     ) -> LearnOutcome {
         let Some(peer) = address::peer_of(&record.node()) else { return LearnOutcome::Nothing };
-        let addresses = address::read(record.addresses());
+        let addresses = address::parse_all(record.addresses());
         // A record with private addresses is accepted only from a peer within that scope.
-        let is_in_reach = address::reach(place) <= address::reach_of_all(&addresses);
+        let is_in_reach = address::reach(sender_address) <= address::reach_of_all(&addresses);
         if record.check_time(now.wall).is_err() || !is_in_reach {
             return LearnOutcome::Nothing;
         }
@@ -254,35 +278,47 @@ impl AddressBook {
         }
 
         if !self.entries.contains_key(&peer) {
-            let source = address::group(place).map_or(Source::Peer(sender), Source::Group);
-            if !self.make_room(&source, keep, now.wall) {
+            let source = address::group(sender_address).map_or(Source::Peer(sender), Source::Group);
+            if !self.make_room(&source, is_protected, now.wall) {
                 return LearnOutcome::Nothing;
             }
             self.entries.insert(peer, BookEntry::new(source));
         }
 
-        let held = self.entries.get(&peer).and_then(BookEntry::record);
-        if held.is_some_and(|held| held.rank() >= record.rank()) {
+        self.update_record(peer, record, &addresses)
+    }
+
+    /// Replaces the record in a node's entry, if this one is newer.
+    fn update_record(
+        &mut self,
+        peer: PeerId,
+        record: NodeRecord,
+        addresses: &[Multiaddr],
+    ) -> LearnOutcome {
+        let entry = self.entries.get(&peer);
+        let previous = entry.and_then(BookEntry::record);
+        if previous.is_some_and(|previous| previous.rank() >= record.rank()) {
             return LearnOutcome::Nothing;
         }
 
-        let is_back = self.entries.get(&peer).is_some_and(|entry| entry.is_down);
-        let is_renewal =
-            !is_back && held.is_some_and(|held| held.addresses() == record.addresses());
+        let was_down = entry.is_some_and(|entry| entry.is_down);
+        let has_same_addresses =
+            previous.is_some_and(|previous| previous.addresses() == record.addresses());
         self.revision += 1;
-        self.set_record(peer, record, &addresses);
-        if is_renewal { LearnOutcome::Renewed } else { LearnOutcome::News }
+        self.set_record(peer, record, addresses);
+        if has_same_addresses && !was_down { LearnOutcome::Renewed } else { LearnOutcome::News }
     }
 
     fn set_record(&mut self, peer: PeerId, record: NodeRecord, addresses: &[Multiaddr]) {
         let kind = self.kind;
         let Some(entry) = self.entries.get_mut(&peer) else { return };
 
-        let is_usable =
-            |place: &Multiaddr| address::has_form(place, kind) && address::is_specific(place);
+        let is_usable = |address: &Multiaddr| {
+            address::is_supported(address, kind) && address::is_specific(address)
+        };
         let claimed: Vec<_> = addresses
             .iter()
-            .map(|learnt| address::without_peer(learnt.clone()))
+            .map(|address| address::without_peer(address.clone()))
             .filter(is_usable)
             .collect();
 
@@ -295,10 +331,11 @@ impl AddressBook {
         if claimed != entry.claimed {
             if addresses.is_empty() {
                 // It has become a leaf.
-                entry.places.clear();
+                entry.observed.clear();
             }
-            // The node has given up these addresses.
-            entry.places.retain(|place| claimed.contains(place) || !entry.claimed.contains(place));
+            let is_given_up =
+                |address: &Multiaddr| entry.claimed.contains(address) && !claimed.contains(address);
+            entry.observed.retain(|address| !is_given_up(address));
             // Earlier failures were at the old addresses, so end the backoff.
             entry.not_before = None;
             entry.claimed = claimed;
@@ -310,24 +347,40 @@ impl AddressBook {
 
     /// Records an unverified address of a node, found by multicast or by dialling another node
     /// there.
-    pub(crate) fn saw(&mut self, peer: PeerId, place: Multiaddr, now: Timestamp) {
-        let has_entry = self.entries.contains_key(&peer);
-        if self.is_usable(&peer, &place)
-            && (has_entry || self.make_room(&Source::Multicast, |_| false, now))
-        {
-            let entry =
-                self.entries.entry(peer).or_insert_with(|| BookEntry::new(Source::Multicast));
-            if entry.reached_at.is_none() && !entry.places.contains(&place) {
-                entry.add_observed(place);
-                self.revision += 1;
-            }
+    pub(crate) fn note_unverified_address(
+        &mut self,
+        peer: PeerId,
+        address: Multiaddr,
+        now: Timestamp,
+    ) {
+        if !self.is_usable(&peer, &address) {
+            return;
+        }
+        let Some(entry) = self.entry_if_room(peer, Source::Multicast, now) else { return };
+        if !entry.was_reached() && !entry.observed.contains(&address) {
+            entry.add_observed(address);
+            self.revision += 1;
         }
     }
 
-    fn is_usable(&self, peer: &PeerId, place: &Multiaddr) -> bool {
+    /// Returns a node's entry, and adds one from `source` if there is room for it.
+    fn entry_if_room(
+        &mut self,
+        peer: PeerId,
+        source: Source,
+        now: Timestamp,
+    ) -> Option<&mut BookEntry> {
+        let is_protected = |_: &PeerId| false;
+        if !self.entries.contains_key(&peer) && !self.make_room(&source, is_protected, now) {
+            return None;
+        }
+        Some(self.entries.entry(peer).or_insert_with(|| BookEntry::new(source)))
+    }
+
+    fn is_usable(&self, peer: &PeerId, address: &Multiaddr) -> bool {
         *peer != self.own
-            && address::has_form(place, self.kind)
-            && address::is_specific(place)
+            && address::is_supported(address, self.kind)
+            && address::is_specific(address)
             && address::node_of(peer).is_some()
     }
 
@@ -335,88 +388,75 @@ impl AddressBook {
     fn make_room(
         &mut self,
         source: &Source,
-        keep: impl Fn(&PeerId) -> bool,
+        is_protected: impl Fn(&PeerId) -> bool,
         now: Timestamp,
     ) -> bool {
         if self.entries.len() < NODES_PER_SOURCE_MAX {
             return true;
         }
 
-        let is_unreached = |entry: &BookEntry| entry.reached_at.is_none();
-        let learnt =
-            self.entries.values().filter(|entry| is_unreached(entry) && entry.source == *source);
-        let by_source = learnt.count();
-        if *source != Source::Ours && by_source >= NODES_PER_SOURCE_MAX {
+        let unreached_from_source =
+            self.entries.values().filter(|entry| entry.is_unreached_from(source)).count();
+        if *source != Source::Ours && unreached_from_source >= NODES_PER_SOURCE_MAX {
             return false;
         }
 
         if self.entries.len() < NODES_MAX {
             return true;
         }
-        let victim = self.choose_victim(source, by_source, keep, now);
+        let victim = self.choose_victim(source, unreached_from_source, is_protected, now);
         victim.is_some_and(|peer| self.entries.remove(&peer).is_some())
     }
 
-    /// Chooses the entry to evict from a full book, never one that `keep` selects. The order of
-    /// preference is a long silent node, a failing one, and then one from the largest source, if
-    /// that is clearly larger than `source`.
+    /// Chooses the entry to evict from a full book, never a protected one. The order of preference is a
+    /// long silent node, a failing one, and then one from the largest source, if that is clearly larger
+    /// than `source`.
     fn choose_victim(
         &self,
         source: &Source,
-        by_source: usize,
-        keep: impl Fn(&PeerId) -> bool,
+        unreached_from_source: usize,
+        is_protected: impl Fn(&PeerId) -> bool,
         now: Timestamp,
     ) -> Option<PeerId> {
-        let is_unreached = |entry: &BookEntry| entry.reached_at.is_none();
-        let is_long_gone = |entry: &BookEntry| {
-            let seen = entry.record().map(NodeRecord::issued_at).max(entry.reached_at);
-            !entry.is_current(now)
-                && (is_unreached(entry) || seen.is_none_or(|seen| now.since(seen) >= KEPT_FOR))
-        };
-        let is_evictable = |(peer, _): &(&PeerId, &BookEntry)| !keep(peer);
+        let evictable = || self.entries.iter().filter(|(peer, _)| !is_protected(peer));
 
-        let gone =
-            self.entries.iter().filter(is_evictable).filter(|(_, entry)| is_long_gone(entry));
-        if let Some((peer, _)) = gone.max_by_key(|(_, entry)| entry.failures) {
+        let long_gone = evictable().filter(|(_, entry)| entry.is_long_gone(now));
+        if let Some((peer, _)) = long_gone.max_by_key(|(_, entry)| entry.failures) {
             return Some(*peer);
         }
-
-        let is_failing =
-            |entry: &BookEntry| is_unreached(entry) && entry.failures >= FAILURES_MAX / 2;
-        let failing =
-            self.entries.iter().filter(is_evictable).filter(|(_, entry)| is_failing(entry));
+        let failing = evictable().filter(|(_, entry)| entry.is_failing());
         if let Some((peer, _)) = failing.max_by_key(|(_, entry)| entry.failures) {
             return Some(*peer);
         }
 
-        let mut unreached_counts: BTreeMap<&Source, usize> = BTreeMap::new();
-        for entry in self.entries.values().filter(|entry| is_unreached(entry)) {
-            *unreached_counts.entry(&entry.source).or_default() += 1;
-        }
-        let (largest_source, count) =
-            unreached_counts.into_iter().max_by_key(|(_, count)| *count)?;
-        // `by_source` counts the entries from `source` whose nodes have never been reached.
-        if *source != Source::Ours && (largest_source == source || count <= by_source + 1) {
+        // A source evicts only from one that stays larger, but this node's own dials always get room.
+        let (largest_source, largest_count) = self.source_with_most_unreached()?;
+        let is_clearly_larger =
+            largest_source != source && largest_count > unreached_from_source + 1;
+        if !is_clearly_larger && *source != Source::Ours {
             return None;
         }
+        let (peer, _) = evictable().rfind(|(_, entry)| entry.is_unreached_from(largest_source))?;
+        Some(*peer)
+    }
 
-        let candidates = self.entries.iter().filter(is_evictable);
-        let mut candidates =
-            candidates.filter(|(_, entry)| is_unreached(entry) && entry.source == *largest_source);
-        candidates.next_back().map(|(peer, _)| *peer)
+    /// Returns the source of the most nodes that were never reached, and their number.
+    fn source_with_most_unreached(&self) -> Option<(&Source, usize)> {
+        let mut counts: BTreeMap<&Source, usize> = BTreeMap::new();
+        for entry in self.entries.values().filter(|entry| !entry.was_reached()) {
+            *counts.entry(&entry.source).or_default() += 1;
+        }
+        counts.into_iter().max_by_key(|(_, count)| *count)
     }
 
     /// Records a successful dial. Failures are reset only once a connection lasts, because nodes
     /// that are full or reject this node also accept the dial.
-    pub(crate) fn reached(&mut self, peer: PeerId, place: &Multiaddr, now: Timestamp) {
-        let has_entry = self.entries.contains_key(&peer);
-        if !self.is_usable(&peer, place)
-            || !(has_entry || self.make_room(&Source::Ours, |_| false, now))
-        {
+    pub(crate) fn reached(&mut self, peer: PeerId, address: &Multiaddr, now: Timestamp) {
+        if !self.is_usable(&peer, address) {
             return;
         }
-        let entry = self.entries.entry(peer).or_insert_with(|| BookEntry::new(Source::Ours));
-        entry.add_observed(place.clone());
+        let Some(entry) = self.entry_if_room(peer, Source::Ours, now) else { return };
+        entry.add_observed(address.clone());
         entry.reached_at = Some(now);
         self.revision += 1;
     }
@@ -428,7 +468,7 @@ impl AddressBook {
         } else if let Some(entry) = self.entries.get_mut(peer) {
             entry.failures = 0;
             entry.not_before = None;
-            entry.reached_at = entry.reached_at.map(|at| at.max(now.wall));
+            entry.reached_at = entry.reached_at.map(|reached_at| reached_at.max(now.wall));
         }
         self.revision += 1;
     }
@@ -439,14 +479,17 @@ impl AddressBook {
         self.revision += 1;
         entry.failures = entry.failures.saturating_add(1);
         entry.failed_at = Some(now.wall);
-        let unreached = entry.reached_at.is_none();
-        if unreached && entry.failures >= FAILURES_MAX && !entry.is_current(now.wall) {
+        let is_hopeless = !entry.was_reached() && entry.failures >= FAILURES_MAX;
+        if is_hopeless && !entry.is_current(now.wall) {
             self.entries.remove(peer);
             return;
         }
-        let wait_max = if unreached { RETRY_UNREACHED_AFTER_MAX } else { RETRY_AFTER_MAX };
-        let wait = RETRY_AFTER_MIN.saturating_mul(1 << entry.failures.min(16)).min(wait_max);
-        entry.not_before = entry.not_before.max(Some(now.instant + rng.jittered(wait)));
+
+        let backoff_max =
+            if entry.was_reached() { RETRY_AFTER_MAX } else { RETRY_UNREACHED_AFTER_MAX };
+        let backoff = exponential_backoff(RETRY_AFTER_MIN, entry.failures).min(backoff_max);
+        let retry_at = now.instant + rng.jittered(backoff);
+        entry.not_before = entry.not_before.max(Some(retry_at));
     }
 
     pub(crate) fn set_down(&mut self, peer: &PeerId, is_down: bool) {
@@ -462,7 +505,7 @@ impl AddressBook {
         entry.is_old = report.is_none();
         entry.machine = report.and_then(|report| report.machine);
         if report.is_some_and(|report| report.is_hub == Some(false)) {
-            entry.places.clear();
+            entry.observed.clear();
         }
     }
 
@@ -482,35 +525,41 @@ impl AddressBook {
         self.revision += 1;
     }
 
-    /// Chooses a random node to dial among those that are due and not `taken`.
+    /// Chooses a random node to dial among those that are due and not `is_taken`.
     ///
-    /// Nodes outside the network groups in `near` are preferred, because the owner of one network
+    /// Nodes outside the network groups in `used_groups` are preferred, because the owner of one network
     /// can fill it with nodes. Reached and unreached nodes are chosen equally often, so that a
     /// flood of fake records cannot crowd out the real ones.
     pub(crate) fn choose(
         &self,
-        taken: impl Fn(&PeerId) -> bool,
-        near: &BTreeSet<Group>,
+        is_taken: impl Fn(&PeerId) -> bool,
+        used_groups: &BTreeSet<Group>,
         rng: &mut Rng,
         now: Instant,
     ) -> Option<(PeerId, Vec<Multiaddr>)> {
-        let mut due: Vec<_> =
-            self.entries.iter().filter(|(peer, entry)| entry.is_due(now) && !taken(peer)).collect();
+        let mut due: Vec<_> = self
+            .entries
+            .iter()
+            .filter(|(peer, entry)| entry.is_due(now) && !is_taken(peer))
+            .collect();
         let prefers_unreached = rng.below(2) == 1;
+        // The lowest rank wins: first an unused network group, and then the kind that the coin prefers.
         let rank = |entry: &BookEntry| {
-            let is_near = entry.group.as_ref().is_some_and(|group| near.contains(group));
-            (is_near, entry.reached_at.is_none() != prefers_unreached)
+            let is_in_used_group =
+                entry.group.as_ref().is_some_and(|group| used_groups.contains(group));
+            let is_other_kind = entry.was_reached() == prefers_unreached;
+            (is_in_used_group, is_other_kind)
         };
 
-        let best = due.iter().map(|(_, entry)| rank(entry)).min()?;
-        due.retain(|(_, entry)| rank(entry) == best);
+        let best_rank = due.iter().map(|(_, entry)| rank(entry)).min()?;
+        due.retain(|(_, entry)| rank(entry) == best_rank);
         let (peer, entry) = due.get(rng.below(due.len()))?;
-        let addresses = entry.addresses().into_iter().take(PLACES_MAX + NODE_ADDRESSES_MAX);
+        let addresses = entry.addresses().into_iter().take(OBSERVED_MAX + NODE_ADDRESSES_MAX);
         Some((**peer, addresses.collect()))
     }
 
     /// Returns the addresses at which a node can be dialled, regardless of its backoff.
-    pub(crate) fn places_of(&self, peer: &PeerId) -> Vec<Multiaddr> {
+    pub(crate) fn addresses_of(&self, peer: &PeerId) -> Vec<Multiaddr> {
         self.entries.get(peer).map_or_default(BookEntry::addresses)
     }
 
@@ -536,9 +585,10 @@ impl BookEntry {
         now: Now,
     ) -> KnownNode {
         let record = self.record();
-        let due = self.not_before.max(self.foreign_until);
-        let wait = due.map(|at| at.saturating_duration_since(now.instant));
-        let dialable = !(self.places.is_empty() && self.claimed.is_empty());
+        let wait = self
+            .next_dial_at()
+            .map_or_default(|dial_at| dial_at.saturating_duration_since(now.instant));
+        let will_be_dialled = self.has_address() && !connected;
         KnownNode {
             peer_id: peer.to_string(),
             node: address::node_of(peer).unwrap_or(NodeId::from_bytes([0; 32])),
@@ -549,7 +599,7 @@ impl BookEntry {
             reached_at: self.reached_at,
             failed_at: self.failed_at,
             failures: self.failures,
-            next_try_at: (dialable && !connected).then(|| now.wall.after(wait.unwrap_or_default())),
+            next_try_at: will_be_dialled.then(|| now.wall.after(wait)),
             issued_at: record.map(NodeRecord::issued_at),
             expires_at: record.map(NodeRecord::expires_at),
         }

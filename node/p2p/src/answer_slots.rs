@@ -45,7 +45,7 @@ fn pool(size: usize) -> Arc<Semaphore> {
     Arc::new(Semaphore::new(size))
 }
 
-async fn take(pool: &Arc<Semaphore>) -> io::Result<OwnedSemaphorePermit> {
+async fn acquire(pool: &Arc<Semaphore>) -> io::Result<OwnedSemaphorePermit> {
     Arc::clone(pool).acquire_owned().await.map_err(io::Error::other)
 }
 
@@ -73,15 +73,18 @@ impl SharedSlots {
 impl PeerSlots {
     /// Waits for a slot to send a piece. Dropping the permits releases it.
     pub(crate) async fn for_piece(&self) -> io::Result<Vec<OwnedSemaphorePermit>> {
-        let mut permits = vec![take(&self.pieces).await?];
-        let first = async {
-            let of_peer = take(&self.first_piece).await?;
-            take(&self.shared.first_pieces).await.map(|shared| [of_peer, shared])
+        let mut permits = vec![acquire(&self.pieces).await?];
+        // A peer's first piece has a pool of its own, so that slow readers cannot block other peers.
+        let first_piece_permits = async {
+            let peer_permit = acquire(&self.first_piece).await?;
+            acquire(&self.shared.first_pieces)
+                .await
+                .map(|shared_permit| [peer_permit, shared_permit])
         };
         tokio::select! {
             biased;
-            first = first => permits.extend(first?),
-            further = take(&self.shared.further_pieces) => permits.push(further?),
+            first = first_piece_permits => permits.extend(first?),
+            further = acquire(&self.shared.further_pieces) => permits.push(further?),
         }
         Ok(permits)
     }
@@ -90,8 +93,8 @@ impl PeerSlots {
     pub(crate) async fn for_question(
         &self,
     ) -> io::Result<(OwnedSemaphorePermit, OwnedSemaphorePermit)> {
-        let of_peer = take(&self.question).await?;
-        let shared = take(&self.shared.questions).await?;
+        let of_peer = acquire(&self.question).await?;
+        let shared = acquire(&self.shared.questions).await?;
         Ok((of_peer, shared))
     }
 

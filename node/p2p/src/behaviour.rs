@@ -58,6 +58,18 @@ pub(crate) struct Behaviour {
 /// and as many in reserve.
 const SYNC_STREAMS_MAX: usize = 16;
 
+/// The same for node records, of which each side runs one round at a time, with sequential requests.
+const PEERS_STREAMS_MAX: usize = 4;
+
+/// The same for presence messages.
+const PRESENCE_STREAMS_MAX: usize = 2;
+
+/// The same for role messages.
+const ROLES_STREAMS_MAX: usize = 8;
+
+/// The timeout of a request for node records.
+const PEERS_TIMEOUT: Duration = Duration::from_secs(30);
+
 /// The maximum number of messages read from one gossip RPC, which matches the sender's queue.
 const MESSAGES_PER_RPC_MAX: usize = 5_000;
 
@@ -105,16 +117,50 @@ impl Behaviour {
             identify: identify::Behaviour::new(identify),
             ping: ping::Behaviour::new(ping),
             gossip: gossip(federation)?,
-            sync: requests(federation, PROTOCOL, SYNC_STREAMS_MAX, REQUEST_TIMEOUT)?,
-            // Each side runs one round at a time, with sequential requests.
-            peers: requests(federation, node_wire::PROTOCOL, 4, Duration::from_secs(30))?,
-            presence: requests(federation, presence::PROTOCOL, 2, REQUEST_TIMEOUT)?,
-            roles: requests(federation, hubs::PROTOCOL, 8, REQUEST_TIMEOUT)?,
-            files: requests(federation, pieces::PROTOCOL, files::STREAMS_MAX, REQUEST_TIMEOUT)?,
-            replicas: requests(federation, REPLICAS, replicas::STREAMS_MAX, REQUEST_TIMEOUT)?,
-            removals: requests(federation, REMOVALS, removals::STREAMS_MAX, REQUEST_TIMEOUT)?,
-            retractions: requests(federation, RETRACTIONS, removals::STREAMS_MAX, REQUEST_TIMEOUT)?,
-            confirmations: requests(
+            sync: request_protocol(federation, PROTOCOL, SYNC_STREAMS_MAX, REQUEST_TIMEOUT)?,
+            peers: request_protocol(
+                federation,
+                node_wire::PROTOCOL,
+                PEERS_STREAMS_MAX,
+                PEERS_TIMEOUT,
+            )?,
+            presence: request_protocol(
+                federation,
+                presence::PROTOCOL,
+                PRESENCE_STREAMS_MAX,
+                REQUEST_TIMEOUT,
+            )?,
+            roles: request_protocol(
+                federation,
+                hubs::PROTOCOL,
+                ROLES_STREAMS_MAX,
+                REQUEST_TIMEOUT,
+            )?,
+            files: request_protocol(
+                federation,
+                pieces::PROTOCOL,
+                files::STREAMS_MAX,
+                REQUEST_TIMEOUT,
+            )?,
+            replicas: request_protocol(
+                federation,
+                REPLICAS,
+                replicas::STREAMS_MAX,
+                REQUEST_TIMEOUT,
+            )?,
+            removals: request_protocol(
+                federation,
+                REMOVALS,
+                removals::STREAMS_MAX,
+                REQUEST_TIMEOUT,
+            )?,
+            retractions: request_protocol(
+                federation,
+                RETRACTIONS,
+                removals::STREAMS_MAX,
+                REQUEST_TIMEOUT,
+            )?,
+            confirmations: request_protocol(
                 federation,
                 CONFIRMATIONS,
                 confirmations::STREAMS_MAX,
@@ -126,7 +172,7 @@ impl Behaviour {
 }
 
 /// Builds a request-response protocol, whose name is `prefix` followed by the federation's id.
-fn requests<Q: Body + 'static, A: Body + 'static>(
+fn request_protocol<Q: Body + 'static, A: Body + 'static>(
     federation: &FederationId,
     prefix: &str,
     streams_max: usize,

@@ -62,7 +62,7 @@ impl From<Malformed> for io::Error {
 }
 
 /// Returns the peer's protocol violation, if that caused the error.
-pub(crate) fn blame(error: &io::Error) -> Option<&Malformed> {
+pub(crate) fn protocol_violation(error: &io::Error) -> Option<&Malformed> {
     error.get_ref()?.downcast_ref()
 }
 
@@ -91,22 +91,14 @@ impl Header {
 
     /// Reads a header, and checks both of its lengths against `bytes_max`.
     async fn read<T: AsyncRead + Unpin + Send>(io: &mut T, bytes_max: usize) -> io::Result<Self> {
+        // A header is the kind, then the length as sent and the length after decompression.
         let mut header = [0; HEADER_BYTES];
         io.read_exact(&mut header).await?;
         let [kind, lengths @ ..] = header;
-        let lengths = u64::from_be_bytes(lengths);
+        let [b0, b1, b2, b3, payload_length @ ..] = lengths;
 
-        let checked_length = |length: u64| {
-            let bytes = usize::try_from(length).unwrap_or(usize::MAX);
-            if bytes > bytes_max {
-                Err(Malformed::TooLarge { bytes, bytes_max })
-            } else {
-                Ok(bytes)
-            }
-        };
-
-        let body_bytes = checked_length(lengths >> 32)?;
-        let payload_bytes = checked_length(lengths & u64::from(u32::MAX))?;
+        let body_bytes = decode_length([b0, b1, b2, b3], bytes_max)?;
+        let payload_bytes = decode_length(payload_length, bytes_max)?;
         if kind > ZSTD {
             return Err(Malformed::Kind(kind).into());
         }
@@ -137,6 +129,14 @@ impl Header {
     }
 }
 
+fn decode_length(big_endian: [u8; 4], bytes_max: usize) -> Result<usize, Malformed> {
+    let bytes = usize::try_from(u32::from_be_bytes(big_endian)).unwrap_or(usize::MAX);
+    if bytes > bytes_max {
+        return Err(Malformed::TooLarge { bytes, bytes_max });
+    }
+    Ok(bytes)
+}
+
 fn check_length(bytes: usize, bytes_max: usize) -> io::Result<()> {
     if bytes > bytes_max {
         let problem = format!("a message of {bytes} bytes is too long to send");
@@ -146,7 +146,7 @@ fn check_length(bytes: usize, bytes_max: usize) -> io::Result<()> {
 }
 
 /// Returns the compressed payload, if compression is worthwhile.
-fn pack(payload: &[u8]) -> io::Result<Option<Vec<u8>>> {
+fn compress_if_smaller(payload: &[u8]) -> io::Result<Option<Vec<u8>>> {
     if payload.len() < COMPRESS_FROM {
         return Ok(None);
     }
@@ -161,7 +161,7 @@ async fn write_frame<T: AsyncWrite + Unpin + Send>(
     bytes_max: usize,
 ) -> io::Result<()> {
     check_length(payload.len(), bytes_max)?;
-    let packed = pack(payload)?;
+    let packed = compress_if_smaller(payload)?;
     io.write_all(&Header::new(payload.len(), packed.as_deref()).encode()).await?;
     io.write_all(packed.as_deref().unwrap_or(payload)).await?;
     io.flush().await
@@ -180,28 +180,40 @@ async fn read_frame<T: AsyncRead + Unpin + Send>(
 /// written and read without being copied.
 #[derive(Debug)]
 pub(crate) struct OptionalFrame {
-    head: Vec<u8>,
-    rest: Vec<u8>,
+    /// The header, and the flag if the frame is not compressed.
+    prefix: Vec<u8>,
+    body: Vec<u8>,
 }
+
+/// The first byte of the payload of an [`OptionalFrame`] that has data.
+const HAS_DATA: u8 = 1;
 
 impl OptionalFrame {
     /// Encodes a frame. With `compress`, it takes a few milliseconds per MiB.
     pub(crate) fn new(data: Option<Vec<u8>>, compress: bool, bytes_max: usize) -> io::Result<Self> {
-        let flag = u8::from(data.is_some());
+        // The payload is a flag byte followed by the data.
+        let flag = if data.is_some() { HAS_DATA } else { 0 };
         let data = data.unwrap_or_default();
         let payload_bytes = data.len() + 1;
         check_length(payload_bytes, bytes_max)?;
-        let packed = if compress { pack(&[&[flag], data.as_slice()].concat())? } else { None };
-        let mut head = Header::new(payload_bytes, packed.as_deref()).encode();
-        if packed.is_none() {
-            head.push(flag);
+
+        let compressed = if compress {
+            compress_if_smaller(&[&[flag], data.as_slice()].concat())?
+        } else {
+            None
+        };
+        let mut prefix = Header::new(payload_bytes, compressed.as_deref()).encode();
+        if let Some(body) = compressed {
+            return Ok(Self { prefix, body });
         }
-        Ok(Self { head, rest: packed.unwrap_or(data) })
+        // The flag goes with the header, so that the data need not be copied.
+        prefix.push(flag);
+        Ok(Self { prefix, body: data })
     }
 
     pub(crate) async fn write<T: AsyncWrite + Unpin + Send>(&self, io: &mut T) -> io::Result<()> {
-        io.write_all(&self.head).await?;
-        io.write_all(&self.rest).await?;
+        io.write_all(&self.prefix).await?;
+        io.write_all(&self.body).await?;
         io.flush().await
     }
 
@@ -212,16 +224,19 @@ impl OptionalFrame {
     ) -> io::Result<Option<Vec<u8>>> {
         let header = Header::read(io, bytes_max).await?;
         let Header { kind, body_bytes, payload_bytes } = header;
-        if kind == PLAIN && body_bytes == payload_bytes && payload_bytes > 0 {
+        // The payload is a flag byte followed by the data. If it is not compressed, the two are read
+        // separately, so that the data need not be moved.
+        let is_uncompressed = kind == PLAIN && body_bytes == payload_bytes;
+        if is_uncompressed && payload_bytes > 0 {
             let mut flag = [0_u8];
             let mut data = vec![0; payload_bytes - 1];
             io.read_exact(&mut flag).await?;
             io.read_exact(&mut data).await?;
-            return Ok((flag == [1]).then_some(data));
+            return Ok((flag == [HAS_DATA]).then_some(data));
         }
 
         let mut payload = header.read_payload(io).await?;
-        let has_data = !payload.is_empty() && payload.remove(0) == 1;
+        let has_data = !payload.is_empty() && payload.remove(0) == HAS_DATA;
         Ok(has_data.then_some(payload))
     }
 }
@@ -319,8 +334,13 @@ impl<M: Framed> Body for M {
 /// violation is passed to the swarm as a value.
 impl<M: Framed> Body for Result<M, Malformed> {
     async fn read<T: AsyncRead + Unpin + Send>(io: &mut T, id: &FederationId) -> io::Result<Self> {
-        let read = M::read(io, id).await;
-        read.map(Ok).or_else(|error| blame(&error).cloned().map(Err).ok_or(error))
+        match M::read(io, id).await {
+            Ok(message) => Ok(Ok(message)),
+            Err(error) => match protocol_violation(&error) {
+                Some(malformed) => Ok(Err(malformed.clone())),
+                None => Err(error),
+            },
+        }
     }
 
     async fn write<T: AsyncWrite + Unpin + Send>(self, io: &mut T) -> io::Result<()> {
@@ -414,7 +434,7 @@ mod tests {
     }
 
     fn fault_in(frame: &[u8]) -> Malformed {
-        blame(&payload_of(frame).unwrap_err()).expect("the peer is to blame").clone()
+        protocol_violation(&payload_of(frame).unwrap_err()).expect("the peer is to blame").clone()
     }
 
     /// The start of a frame, with the lengths that it claims.
@@ -526,7 +546,7 @@ mod tests {
         let error = payload_of(without_last_byte(&frame)).unwrap_err();
 
         assert_eq!(error.kind(), io::ErrorKind::UnexpectedEof);
-        assert_eq!(blame(&error), None);
+        assert_eq!(protocol_violation(&error), None);
     }
 
     #[test]
@@ -579,7 +599,7 @@ mod tests {
         assert!(block_on(codec.read_response(&protocol, &mut own)).is_ok());
 
         let error = block_on(codec.read_response(&protocol, &mut foreign)).unwrap_err();
-        let fault = blame(&error).expect("the peer is to blame").to_string();
+        let fault = protocol_violation(&error).expect("the peer is to blame").to_string();
         assert!(fault.contains("the signature does not match"), "{fault}");
     }
 }

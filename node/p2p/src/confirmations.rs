@@ -40,18 +40,19 @@ pub(crate) type ConfirmationsCodec = StreamCodec<Inquiry, ServiceResponse<Confir
 pub(crate) type OpenQuestions = FuturesUnordered<BoxFuture<'static, Option<ReplicaRequest>>>;
 
 /// Returns the first valid confirmation, or an empty one if there is none in time.
-async fn first_of(mut confirmations: mpsc::Receiver<Confirmation>) -> Confirmation {
+async fn first_confirmation(mut confirmations: mpsc::Receiver<Confirmation>) -> Confirmation {
     timeout(CARRIED_WITHIN, confirmations.recv()).await.ok().flatten().unwrap_or_default()
 }
 
 impl Network {
     /// Sends a question about removals directly to its node, and through hubs if that fails.
     pub(crate) fn ask_to_confirm(&mut self, request: ReplicaRequest) {
-        let (direct, answer) = oneshot::channel();
-        let outgoing = Outgoing::Replicas(request.question.clone(), direct);
+        let (direct_reply, direct_answer) = oneshot::channel();
+        let outgoing = Outgoing::Replicas(request.question.clone(), direct_reply);
         self.outbox.push(&request.node, outgoing, Instant::now());
         self.outbox.open_questions.push(Box::pin(async move {
-            let Ok(answer) = answer.await else { return Some(request) };
+            // Yielding the request has it repeated through hubs.
+            let Ok(answer) = direct_answer.await else { return Some(request) };
             // The caller may have given up.
             request.reply.send(answer).ok();
             None
@@ -63,16 +64,20 @@ impl Network {
         let mut inquiry = Inquiry::new(node, question);
         let mut hubs = self.connected_hubs();
         if self.role.is_leaf() && !hubs.is_empty() {
-            // The holder may use other hubs than this node.
+            // A leaf asks one random hub to ask all others, because the holder may use other hubs.
             inquiry.is_for_all_hubs = true;
-            hubs = vec![hubs.swap_remove(self.rng.below(hubs.len()))];
+            let random_hub = hubs.swap_remove(self.rng.below(hubs.len()));
+            hubs = vec![random_hub];
         }
 
         let confirmations = self.send_inquiry(&inquiry, &hubs);
         let federation = self.federation;
         self.outbox.open_questions.push(Box::pin(async move {
-            let answer = inquiry.answer_in(&first_of(confirmations).await, &federation)?;
-            reply.send(answer).ok();
+            let confirmation = first_confirmation(confirmations).await;
+            if let Some(answer) = inquiry.answer_in(&confirmation, &federation) {
+                reply.send(answer).ok();
+            }
+            // There is no further way to ask, so nothing is left to repeat.
             None
         }));
     }
@@ -118,23 +123,27 @@ impl Network {
             return ServiceResponse::Deferred(slots, Box::new(respond));
         }
 
-        // A hub passes the inquiry to the holder if it is connected, or else to the other hubs. The
-        // flag is cleared, so that they do not pass it to further hubs.
+        // The flag is cleared, so that the next hubs do not pass the inquiry to further ones.
         let is_for_all_hubs = core::mem::take(&mut inquiry.is_for_all_hubs);
-        let holder = address::peer_of(&inquiry.holder);
-        let mut nodes = if self.role.is_leaf() {
-            Vec::new()
-        } else if holder.is_some_and(|holder| self.links.contains_key(&holder)) {
-            vec![inquiry.holder]
-        } else if is_for_all_hubs {
-            self.connected_hubs()
-        } else {
-            Vec::new()
-        };
-        nodes.retain(|node| *node != from);
+        let mut next_hops = self.next_hops(inquiry.holder, is_for_all_hubs);
+        next_hops.retain(|node| *node != from);
 
-        let confirmations = self.send_inquiry(&inquiry, &nodes);
-        ServiceResponse::Carried(Box::pin(first_of(confirmations)))
+        let confirmations = self.send_inquiry(&inquiry, &next_hops);
+        ServiceResponse::Carried(Box::pin(first_confirmation(confirmations)))
+    }
+
+    /// Returns the nodes to which a hub passes an inquiry: the holder if it is connected, or else the
+    /// other hubs.
+    fn next_hops(&self, holder: NodeId, is_for_all_hubs: bool) -> Vec<NodeId> {
+        if self.role.is_leaf() {
+            return Vec::new();
+        }
+        let is_holder_connected =
+            address::peer_of(&holder).is_some_and(|peer| self.links.contains_key(&peer));
+        if is_holder_connected {
+            return vec![holder];
+        }
+        if is_for_all_hubs { self.connected_hubs() } else { Vec::new() }
     }
 
     pub(crate) fn on_confirmations(&mut self, event: EventOf<ConfirmationsCodec>) {

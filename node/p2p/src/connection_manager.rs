@@ -19,8 +19,8 @@ use libp2p::swarm::dial_opts::DialOpts;
 use libp2p::{Multiaddr, PeerId};
 use tokio::task::JoinHandle;
 
-use crate::Network;
 use crate::address_book::{AddressBook, Now};
+use crate::{Link, Network};
 
 /// The node dials until it has this many connections: gossip needs a mesh of six, and as many again
 /// may fail unnoticed.
@@ -63,7 +63,7 @@ pub(crate) struct ClockJumpDetector(Option<Now>);
 impl ClockJumpDetector {
     /// Records a tick and returns the time since the previous one. It takes the larger of the two
     /// clocks' readings, because the monotonic clock stops while the machine sleeps.
-    pub(crate) fn beat(&mut self, now: Now) -> Duration {
+    pub(crate) fn tick(&mut self, now: Now) -> Duration {
         let Some(last) = self.0.replace(now) else { return Duration::ZERO };
         now.instant.duration_since(last.instant).max(now.wall.since(last.wall))
     }
@@ -74,7 +74,7 @@ impl ClockJumpDetector {
 pub(crate) struct BookFile {
     path: Option<PathBuf>,
     revision: u64,
-    at: Instant,
+    saved_at: Instant,
     writing: Option<JoinHandle<()>>,
 }
 
@@ -95,19 +95,21 @@ impl BookFile {
                 "cannot read the address book; starting with an empty one"
             );
         }
-        Self { path, revision: book.revision(), at: Instant::now(), writing: None }
+        Self { path, revision: book.revision(), saved_at: Instant::now(), writing: None }
     }
 
-    /// Starts saving the book if it has changed and the last save was at least `every` ago.
-    fn save(&mut self, book: &AddressBook, every: Duration, now: Instant) {
-        let busy = self.writing.as_ref().is_some_and(|writing| !writing.is_finished());
-        let is_too_soon = now.duration_since(self.at) < every;
-        if busy || book.revision() == self.revision || is_too_soon {
+    /// Starts saving the book if it has changed and the last save was at least `interval` ago.
+    fn save(&mut self, book: &AddressBook, interval: Duration, now: Instant) {
+        let is_writing = self.writing.as_ref().is_some_and(|writing| !writing.is_finished());
+        let is_unchanged = book.revision() == self.revision;
+        let is_too_soon = now.duration_since(self.saved_at) < interval;
+        if is_writing || is_unchanged || is_too_soon {
             return;
         }
         let Some(path) = self.path.clone() else { return };
+
         self.revision = book.revision();
-        self.at = now;
+        self.saved_at = now;
         let text = book.text();
         self.writing = Some(tokio::task::spawn_blocking(move || {
             if let Err(error) = atomic_file::replace(&path, text.as_bytes()) {
@@ -118,14 +120,14 @@ impl BookFile {
 
     /// Saves the book a last time, and waits for the write.
     pub(crate) async fn close(mut self, book: &AddressBook) {
-        for _ in 0..2 {
-            if let Some(writing) = self.writing.take() {
-                // The panic hook has already reported any panic.
-                writing.await.ok();
-            }
-            self.save(book, Duration::ZERO, Instant::now());
-        }
+        self.wait_for_write().await;
+        self.save(book, Duration::ZERO, Instant::now());
+        self.wait_for_write().await;
+    }
+
+    async fn wait_for_write(&mut self) {
         if let Some(writing) = self.writing.take() {
+            // The panic hook has already reported any panic.
             writing.await.ok();
         }
     }
@@ -142,16 +144,16 @@ impl Network {
         if self.role.is_leaf() {
             return self.links.values().filter(|link| link.is_to_hub()).count() >= HUBS_PER_LEAF;
         }
-        self.ordinary() >= CONNECTIONS_WANTED && self.chosen() >= OUTBOUND_WANTED
+        self.ordinary_count() >= CONNECTIONS_WANTED && self.chosen_count() >= OUTBOUND_WANTED
     }
 
     /// Returns the number of connected peers, except those that were dialled on demand.
-    pub(crate) fn ordinary(&self) -> usize {
+    pub(crate) fn ordinary_count(&self) -> usize {
         self.links.values().filter(|link| link.on_demand.is_none()).count()
     }
 
     /// Returns the number of connected peers that this node or its operator chose.
-    pub(crate) fn chosen(&self) -> usize {
+    pub(crate) fn chosen_count(&self) -> usize {
         self.links.values().filter(|link| link.is_chosen()).count()
     }
 
@@ -159,45 +161,53 @@ impl Network {
         let now = self.now();
         self.on_mute_tick();
         self.dials_in_tick = 0;
-        let gap = self.clock_jumps.beat(now);
+        let gap = self.clock_jumps.tick(now);
         if gap >= SUSPEND_GAP {
-            self.wake(gap, now.instant);
+            self.reconnect_after_suspend(gap, now.instant);
         }
 
         self.dial_back_due();
         self.observe_role();
 
-        let was_known = self.book.own_record().is_some_and(|own| !own.addresses().is_empty());
-        if self.renew_own_record() {
-            if was_known {
-                tracing::info!("this node's addresses changed; notifying peers");
-                self.reset_backoff(now.instant);
-            }
-            self.compare_nodes_with_all();
-            self.send_role_to_all();
-        }
+        self.announce_new_addresses(now.instant);
 
         if self.role.is_leaf() && self.discover {
             self.keep_hubs(now.instant);
         } else {
-            self.rotate(now.instant);
+            self.rotate_peer_if_due(now.instant);
         }
 
         self.dial_due();
         self.dial_from_book();
-        self.make_room(now.instant);
-        if self.role.is_leaf() || self.ordinary() >= CONNECTIONS_WANTED {
+        self.free_inbound_slot(now.instant);
+        if self.role.is_leaf() || self.ordinary_count() >= CONNECTIONS_WANTED {
             self.close_idle_on_demand(now.instant);
         }
 
-        self.compare_nodes_due();
+        self.compare_node_records_if_due();
         self.send_due_presences();
         self.book_file.save(&self.book, self.pace.save, now.instant);
         self.publish_known_nodes();
     }
 
+    /// Renews this node's record if that is due, and notifies the peers if its addresses have changed.
+    fn announce_new_addresses(&mut self, now: Instant) {
+        let had_addresses = self.book.own_record().is_some_and(|own| !own.addresses().is_empty());
+        let have_addresses_changed = self.renew_own_record();
+        if !have_addresses_changed {
+            return;
+        }
+
+        if had_addresses {
+            tracing::info!("this node's addresses changed; notifying peers");
+            self.reset_backoff(now);
+        }
+        self.compare_node_records_with_all();
+        self.send_role_to_all();
+    }
+
     /// Reconnects after a suspend.
-    fn wake(&mut self, gap: Duration, now: Instant) {
+    fn reconnect_after_suspend(&mut self, gap: Duration, now: Instant) {
         tracing::info!(seconds = gap.as_secs(), "resumed after a pause; reconnecting to peers");
         self.reset_backoff(now);
         if gap >= DISCONNECT_GAP {
@@ -229,53 +239,66 @@ impl Network {
         if !self.discover {
             return;
         }
-        while !self.has_enough_peers()
-            && self.book_dials.len() < BOOK_DIALS_MAX
-            && self.dials_in_tick < BOOK_DIALS_MAX
-        {
-            let dials = self.book_dials.len();
-            let lacks_choice = self.chosen() + dials < OUTBOUND_WANTED;
-            let lacks_peers = !self.role.is_leaf() && self.ordinary() + dials < CONNECTIONS_ENOUGH;
-            if !(lacks_choice || lacks_peers) || !self.dial_known(None) {
+        while self.wants_book_dial() {
+            let has_candidate = self.dial_random_node(None);
+            if !has_candidate {
                 return;
             }
         }
     }
 
+    /// Returns whether connections would be lacking even if all pending dials succeeded, and the
+    /// limits allow another dial.
+    fn wants_book_dial(&self) -> bool {
+        let pending_dials = self.book_dials.len();
+        let is_at_dial_limit =
+            pending_dials >= BOOK_DIALS_MAX || self.dials_in_tick >= BOOK_DIALS_MAX;
+        if self.has_enough_peers() || is_at_dial_limit {
+            return false;
+        }
+
+        let lacks_outbound = self.chosen_count() + pending_dials < OUTBOUND_WANTED;
+        let lacks_peers =
+            !self.role.is_leaf() && self.ordinary_count() + pending_dials < CONNECTIONS_ENOUGH;
+        lacks_outbound || lacks_peers
+    }
+
     /// Dials a node from the address book, preferably outside the networks of the chosen peers.
     /// Returns whether there was a candidate.
-    fn dial_known(&mut self, replaces: Option<PeerId>) -> bool {
+    fn dial_random_node(&mut self, replaces: Option<PeerId>) -> bool {
         let now = self.now();
-        let dialled: Vec<PeerId> = self.book_dials.values().map(|dial| dial.peer).collect();
-        let chosen = self.links.iter().filter(|(_, link)| link.is_chosen()).map(|(peer, _)| peer);
-        let used_groups = self.book.groups(chosen.chain(&dialled));
+        let being_dialled: Vec<PeerId> = self.book_dials.values().map(|dial| dial.peer).collect();
+        let chosen_peers =
+            self.links.iter().filter(|(_, link)| link.is_chosen()).map(|(peer, _)| peer);
+        let used_groups = self.book.groups(chosen_peers.chain(&being_dialled));
         // Peers that were dialled on demand stay candidates, or they would bias the choice.
         let is_taken = |peer: &PeerId| match self.links.get(peer) {
             Some(link) => link.on_demand.is_none(),
-            None => dialled.contains(peer) || self.on_demand.has(peer),
+            None => being_dialled.contains(peer) || self.on_demand.has(peer),
         };
 
         let choice = self.book.choose(is_taken, &used_groups, &mut self.rng, now.instant);
-        let Some((peer, places)) = choice else { return false };
+        let Some((peer, addresses)) = choice else { return false };
         if self.adopt_on_demand(peer) {
             if let Some(replaced) = replaces {
                 self.swarm.disconnect_peer_id(replaced).ok();
             }
             return true;
         }
-        self.dial_entry(peer, places, replaces);
+        self.dial_entry(peer, addresses, replaces);
         true
     }
 
     pub(crate) fn dial_entry(
         &mut self,
         peer: PeerId,
-        places: Vec<Multiaddr>,
+        addresses: Vec<Multiaddr>,
         replaces: Option<PeerId>,
     ) {
         let now = self.now();
         // Reusing the listening port fails for a minute after each closed connection.
-        let opts: DialOpts = DialOpts::peer_id(peer).addresses(places).allocate_new_port().build();
+        let opts: DialOpts =
+            DialOpts::peer_id(peer).addresses(addresses).allocate_new_port().build();
         let connection = opts.connection_id();
         self.dials_in_tick += 1;
         match self.swarm.dial(opts) {
@@ -287,51 +310,55 @@ impl Network {
     }
 
     /// Periodically replaces one chosen peer with another node.
-    fn rotate(&mut self, now: Instant) {
+    fn rotate_peer_if_due(&mut self, now: Instant) {
         let interval = self.pace.rotate;
-        let at = *self.rotate_at.get_or_insert_with(|| now + self.rng.jittered(interval));
-        if now < at || !self.discover || !self.has_enough_peers() {
+        let rotate_at = *self.rotate_at.get_or_insert_with(|| now + self.rng.jittered(interval));
+        let may_rotate = self.discover && self.has_enough_peers();
+        if now < rotate_at || !may_rotate {
             return;
         }
         self.rotate_at = None;
 
-        let candidates: Vec<PeerId> = self
-            .links
-            .iter()
-            .filter(|(peer, link)| {
-                link.is_chosen()
-                    && !self.dialler.wants(peer)
-                    && now.duration_since(link.since) >= interval / 2
-            })
-            .map(|(peer, _)| *peer)
-            .collect();
+        let chosen = self.replaceable_links(interval / 2, now).filter(|(_, link)| link.is_chosen());
+        let candidates: Vec<PeerId> = chosen.map(|(peer, _)| *peer).collect();
         let Some(replaced) = candidates.get(self.rng.below(candidates.len())).copied() else {
             return;
         };
 
-        if self.ordinary() > CONNECTIONS_ENOUGH && self.chosen() > OUTBOUND_WANTED {
+        if self.ordinary_count() > CONNECTIONS_ENOUGH && self.chosen_count() > OUTBOUND_WANTED {
             // There is a surplus of connections, so no replacement is needed.
             self.swarm.disconnect_peer_id(replaced).ok();
         } else {
-            self.dial_known(Some(replaced));
+            self.dial_random_node(Some(replaced));
         }
     }
 
     /// Keeps room for new peers. While more than three quarters of the inbound slots are taken,
     /// closes the oldest inbound connection on each tick.
-    fn make_room(&mut self, now: Instant) {
-        let used = self.swarm.network_info().connection_counters().num_established_incoming();
-        if used <= self.limits.inbound / 4 * 3 {
+    fn free_inbound_slot(&mut self, now: Instant) {
+        let inbound_count =
+            self.swarm.network_info().connection_counters().num_established_incoming();
+        let is_crowded = inbound_count > self.limits.inbound / 4 * 3;
+        if !is_crowded {
             return;
         }
-        let spare = self.links.iter().filter(|(peer, link)| {
-            !link.outbound
-                && !self.dialler.wants(peer)
-                && now.duration_since(link.since) >= KEPT_FOR_MIN
-        });
-        if let Some(peer) = spare.min_by_key(|(_, link)| link.since).map(|(peer, _)| *peer) {
+
+        let inbound = self.replaceable_links(KEPT_FOR_MIN, now).filter(|(_, link)| !link.outbound);
+        let oldest = inbound.min_by_key(|(_, link)| link.since).map(|(peer, _)| *peer);
+        if let Some(peer) = oldest {
             self.swarm.disconnect_peer_id(peer).ok();
         }
+    }
+
+    /// Returns the links that have lasted for `age_min`, except those to configured peers.
+    fn replaceable_links(
+        &self,
+        age_min: Duration,
+        now: Instant,
+    ) -> impl Iterator<Item = (&PeerId, &Link)> {
+        self.links.iter().filter(move |(peer, link)| {
+            !self.dialler.is_configured(peer) && now.duration_since(link.since) >= age_min
+        })
     }
 }
 
@@ -344,8 +371,8 @@ mod tests {
 
     fn gap_between_ticks(first: Now, second: Now) -> Duration {
         let mut detector = ClockJumpDetector::default();
-        assert_eq!(detector.beat(first), Duration::ZERO, "the first tick is never late");
-        detector.beat(second)
+        assert_eq!(detector.tick(first), Duration::ZERO, "the first tick is never late");
+        detector.tick(second)
     }
 
     #[test]
@@ -407,7 +434,7 @@ mod tests {
         let before_sleep = next_connection_event(&mut sleeper, &mut peer).await;
         assert!(matches!(before_sleep, NetworkEvent::Connected { .. }));
 
-        sleeper.wake(DISCONNECT_GAP, Instant::now());
+        sleeper.reconnect_after_suspend(DISCONNECT_GAP, Instant::now());
 
         let first = next_connection_event(&mut sleeper, &mut peer).await;
         let second = next_connection_event(&mut sleeper, &mut peer).await;

@@ -18,6 +18,7 @@ use libp2p::core::Endpoint;
 use libp2p::core::transport::{DialOpts, PortUse};
 use libp2p::{Multiaddr, PeerId, Transport as _, identity};
 
+use crate::dialler::exponential_backoff;
 use crate::traffic::Traffic;
 use crate::transport::{self, Connections};
 use crate::{Link, Network, NetworkError, TransportKind, address};
@@ -26,7 +27,7 @@ use crate::{Link, Network, NetworkError, TransportKind, address};
 const RUNNING_MAX: usize = 32;
 
 /// The most addresses that one test dials.
-const PLACES_MAX: usize = 4;
+const ADDRESSES_MAX: usize = 4;
 
 /// How long a result is valid.
 const VALID_FOR: Duration = Duration::from_secs(60 * 60);
@@ -39,8 +40,8 @@ const REPEAT_AFTER: Duration = Duration::from_secs(10);
 
 #[derive(Debug)]
 struct Test {
-    at: Instant,
-    places: Vec<Multiaddr>,
+    started_at: Instant,
+    addresses: Vec<Multiaddr>,
     /// The newest result, which stays while the test is repeated.
     has_reached: Option<bool>,
     /// The number of tests in a row that have failed.
@@ -50,12 +51,20 @@ struct Test {
 impl Test {
     /// Returns how long its result is trusted. A failure may only mean that a service started late.
     fn valid_for(&self) -> Duration {
-        if self.failures == 0 || self.places.is_empty() {
+        if self.failures == 0 || self.addresses.is_empty() {
             return VALID_FOR;
         }
-        let longest =
-            if self.places.iter().any(address::is_web) { WEB_FAILURE_VALID_FOR } else { VALID_FOR };
-        REPEAT_AFTER.saturating_mul(1 << self.failures.min(16)).min(longest)
+        let is_behind_web_server = self.addresses.iter().any(address::is_websocket);
+        let longest = if is_behind_web_server { WEB_FAILURE_VALID_FOR } else { VALID_FOR };
+        exponential_backoff(REPEAT_AFTER, self.failures).min(longest)
+    }
+
+    /// Returns whether to repeat the test, for a peer that now has this link and these addresses.
+    fn is_due(&self, link: &Link, addresses: &[Multiaddr]) -> bool {
+        let has_reconnected = self.started_at < link.since;
+        let has_changed = has_reconnected || self.addresses != addresses;
+        let interval = if has_changed { REPEAT_AFTER } else { self.valid_for() };
+        self.started_at.elapsed() >= interval
     }
 }
 
@@ -79,59 +88,67 @@ impl DialBacks {
     }
 
     /// Dials all of a peer's addresses at once. The previous result stands until this test ends.
-    fn start(&mut self, peer: PeerId, places: Vec<Multiaddr>) {
+    fn start(&mut self, peer: PeerId, addresses: Vec<Multiaddr>) {
         let options = DialOpts { role: Endpoint::Dialer, port_use: PortUse::New };
-        let dial = |place: &Multiaddr| self.transport.dial(place.clone(), options).ok();
-        let dials: FuturesUnordered<_> = places.iter().filter_map(dial).collect();
-        let reached = dials
-            .any(move |dial| core::future::ready(dial.is_ok_and(|(remote, _)| remote == peer)));
-        self.running.push(reached.map(move |has_reached| (peer, has_reached)).boxed());
+        let dial = |address: &Multiaddr| self.transport.dial(address.clone(), options).ok();
+        let dials: FuturesUnordered<_> = addresses.iter().filter_map(dial).collect();
+        let reaches_peer = dials.any(move |result| {
+            let is_expected_peer = result.is_ok_and(|(remote, _)| remote == peer);
+            core::future::ready(is_expected_peer)
+        });
+        self.running.push(reaches_peer.map(move |has_reached| (peer, has_reached)).boxed());
+
+        // The previous result stands until this test ends.
 
         let has_reached = self.has_reached(&peer);
-        let previous_test = self.tests.get(&peer).filter(|test| test.places == places);
+        let previous_test = self.tests.get(&peer).filter(|test| test.addresses == addresses);
         let failures = previous_test.map_or(0, |test| test.failures);
-        self.tests.insert(peer, Test { at: Instant::now(), places, has_reached, failures });
+        self.tests
+            .insert(peer, Test { started_at: Instant::now(), addresses, has_reached, failures });
     }
 }
 
 impl Network {
     /// Returns the addresses at which to test a peer, once they are known.
-    fn places_to_test(&self, peer: &PeerId, link: &Link) -> Option<Vec<Multiaddr>> {
-        let mut places = match &link.role.report {
-            Some(report) => address::read(&report.addresses),
+    fn addresses_to_test(&self, peer: &PeerId, link: &Link) -> Option<Vec<Multiaddr>> {
+        let mut addresses = if let Some(report) = &link.role.report {
+            address::parse_all(&report.addresses)
+        } else {
             // An earlier release has only its node record, which needs time to arrive.
-            None if link.role.is_old && self.discover && link.since.elapsed() >= REPEAT_AFTER => {
-                self.book.places_of(peer)
+            let may_have_record = self.discover && link.since.elapsed() >= REPEAT_AFTER;
+            if !link.role.is_old || !may_have_record {
+                return None;
             }
-            None => return None,
+            self.book.addresses_of(peer)
         };
 
-        places.retain(|place| {
-            address::has_form(place, self.transport)
-                && address::is_specific(place)
-                && address::reach(place) >= address::reach(&link.place)
+        // A peer must not make this node dial a network that is more private than the peer's own.
+        let peer_reach = address::reach(&link.address);
+        addresses.retain(|address| {
+            let is_dialable =
+                address::is_supported(address, self.transport) && address::is_specific(address);
+            is_dialable && address::reach(address) >= peer_reach
         });
-        places.truncate(PLACES_MAX);
+        addresses.truncate(ADDRESSES_MAX);
         // Without `discover`, only configured peers are dialled.
-        (self.discover || places.is_empty()).then_some(places)
+        (self.discover || addresses.is_empty()).then_some(addresses)
     }
 
     /// Starts the tests that are due.
     pub(crate) fn dial_back_due(&mut self) {
         self.dial_backs.tests.retain(|peer, test| {
-            test.at.elapsed() < 2 * VALID_FOR || self.links.contains_key(peer)
+            test.started_at.elapsed() < 2 * VALID_FOR || self.links.contains_key(peer)
         });
 
         for (peer, link) in self.links.iter().filter(|(_, link)| !link.outbound) {
-            let Some(places) = self.places_to_test(peer, link) else { continue };
+            let Some(addresses) = self.addresses_to_test(peer, link) else { continue };
             let DialBacks { tests, running, .. } = &self.dial_backs;
-            let is_due = tests.get(peer).map_or(tests.len() < NODES_MAX, |test| {
-                let has_changed = test.at < link.since || test.places != places;
-                let interval = if has_changed { REPEAT_AFTER } else { test.valid_for() };
-                test.at.elapsed() >= interval
-            });
+            let is_due = match tests.get(peer) {
+                Some(test) => test.is_due(link, &addresses),
+                None => tests.len() < NODES_MAX,
+            };
             if is_due && running.len() < RUNNING_MAX {
-                self.dial_backs.start(*peer, places);
+                self.dial_backs.start(*peer, addresses);
             }
         }
     }
@@ -143,7 +160,8 @@ impl Network {
         }
         let Some(test) = self.dial_backs.tests.get_mut(&peer) else { return };
         test.failures = if has_reached { 0 } else { test.failures.saturating_add(1) };
-        if test.has_reached.replace(has_reached) != Some(has_reached) {
+        let previous_result = test.has_reached.replace(has_reached);
+        if previous_result != Some(has_reached) {
             self.known_nodes.invalidate();
             self.send_role(peer);
         }
@@ -155,8 +173,10 @@ mod tests {
     use super::*;
 
     fn secs_until_next_test(address: &str, failures: u32) -> u64 {
-        let places = vec![address.parse().unwrap()];
-        Test { at: Instant::now(), places, has_reached: None, failures }.valid_for().as_secs()
+        let addresses = vec![address.parse().unwrap()];
+        Test { started_at: Instant::now(), addresses, has_reached: None, failures }
+            .valid_for()
+            .as_secs()
     }
 
     #[test]

@@ -35,11 +35,11 @@ enum State {
 /// A peer to stay connected to.
 #[derive(Debug)]
 struct Target {
-    place: Multiaddr,
+    address: Multiaddr,
     /// The peer id in the address, if it has one.
-    expected: Option<PeerId>,
+    expected_peer: Option<PeerId>,
     /// The peer that last responded at the address.
-    known: Option<PeerId>,
+    last_peer: Option<PeerId>,
     state: State,
     failures: u32,
     /// Whether it came from an invitation.
@@ -56,13 +56,13 @@ pub(crate) struct Dialler {
 
 impl Dialler {
     /// Adds a peer, to be dialled at once.
-    pub(crate) fn add(&mut self, place: Multiaddr, expected: Option<PeerId>, now: Instant) {
-        if !self.targets.iter().any(|target| target.place == place) {
+    pub(crate) fn add(&mut self, address: Multiaddr, expected_peer: Option<PeerId>, now: Instant) {
+        if !self.targets.iter().any(|target| target.address == address) {
             let state = State::Waiting(now);
             self.targets.push(Target {
-                place,
-                expected,
-                known: expected,
+                address,
+                expected_peer,
+                last_peer: expected_peer,
                 state,
                 failures: 0,
                 is_bootstrap: false,
@@ -70,9 +70,9 @@ impl Dialler {
         }
     }
 
-    pub(crate) fn mark_bootstrap(&mut self, place: &Multiaddr) {
+    pub(crate) fn mark_bootstrap(&mut self, address: &Multiaddr) {
         for target in &mut self.targets {
-            target.is_bootstrap |= target.place == *place;
+            target.is_bootstrap |= target.address == *address;
         }
     }
 
@@ -80,33 +80,23 @@ impl Dialler {
     /// dialled.
     pub(crate) fn due(
         &mut self,
-        connected: impl Fn(&PeerId) -> bool,
+        is_connected: impl Fn(&PeerId) -> bool,
         now: Instant,
     ) -> Option<(DialOpts, Multiaddr)> {
         for target in &mut self.targets {
-            let is_due = matches!(target.state, State::Waiting(at) if at <= now);
+            let is_due = matches!(target.state, State::Waiting(retry_at) if retry_at <= now);
             let is_needless = target.is_bootstrap && self.is_bootstrapped;
             if !is_due || is_needless {
                 continue;
             }
-            if let Some(peer) = target.known.filter(&connected) {
+            if let Some(peer) = target.last_peer.filter(&is_connected) {
                 target.state = State::Connected(peer, now);
                 continue;
             }
 
-            // Reusing the listening port fails for a minute after each closed connection.
-            let opts: DialOpts = match target.expected {
-                Some(peer) => DialOpts::peer_id(peer)
-                    .addresses(vec![target.place.clone()])
-                    .allocate_new_port()
-                    .build(),
-                None => DialOpts::unknown_peer_id()
-                    .address(target.place.clone())
-                    .allocate_new_port()
-                    .build(),
-            };
+            let opts = target.dial_options();
             target.state = State::Dialling(opts.connection_id());
-            return Some((opts, target.place.clone()));
+            return Some((opts, target.address.clone()));
         }
         None
     }
@@ -120,11 +110,11 @@ impl Dialler {
     ) -> bool {
         for target in &mut self.targets {
             if target.state == State::Dialling(connection) {
-                target.known = Some(peer);
+                target.last_peer = Some(peer);
                 target.state = State::Connected(peer, now);
             }
         }
-        self.wants(&peer)
+        self.is_configured(&peer)
     }
 
     /// Records that a peer's last connection has closed. `has_enough_peers` is whether the node has enough
@@ -143,7 +133,7 @@ impl Dialler {
                 if now.duration_since(since) >= LASTING {
                     target.failures = 0;
                 }
-                target.wait(has_enough_peers, rng, now);
+                target.back_off(has_enough_peers, rng, now);
             }
         }
     }
@@ -158,13 +148,13 @@ impl Dialler {
     ) -> Option<Multiaddr> {
         let dialled = State::Dialling(connection);
         let target = self.targets.iter_mut().find(|target| target.state == dialled)?;
-        target.wait(has_enough_peers, rng, now);
-        Some(target.place.clone())
+        target.back_off(has_enough_peers, rng, now);
+        Some(target.address.clone())
     }
 
     /// Stops dialling an address that has turned out to be this node's own.
-    pub(crate) fn give_up(&mut self, place: &Multiaddr) {
-        self.targets.retain(|target| target.place != *place);
+    pub(crate) fn give_up(&mut self, address: &Multiaddr) {
+        self.targets.retain(|target| target.address != *address);
     }
 
     /// Ends the backoff of all peers, for when this node's own connectivity caused the failures.
@@ -183,40 +173,58 @@ impl Dialler {
     }
 
     /// Returns the configured addresses of a peer.
-    pub(crate) fn places_of(&self, peer: &PeerId) -> Vec<Multiaddr> {
-        let targets = self.targets.iter().filter(|target| target.known.as_ref() == Some(peer));
-        targets.map(|target| target.place.clone()).collect()
+    pub(crate) fn addresses_of(&self, peer: &PeerId) -> Vec<Multiaddr> {
+        let targets = self.targets.iter().filter(|target| target.last_peer.as_ref() == Some(peer));
+        targets.map(|target| target.address.clone()).collect()
     }
 
     /// Returns whether a dial to this configured peer is in progress.
     pub(crate) fn is_dialling(&self, peer: &PeerId) -> bool {
         self.targets.iter().any(|target| {
-            target.known.as_ref() == Some(peer) && matches!(target.state, State::Dialling(_))
+            target.last_peer.as_ref() == Some(peer) && matches!(target.state, State::Dialling(_))
         })
     }
 
     /// Returns whether this peer is configured.
-    pub(crate) fn wants(&self, peer: &PeerId) -> bool {
+    pub(crate) fn is_configured(&self, peer: &PeerId) -> bool {
         let mut needed =
             self.targets.iter().filter(|target| !(target.is_bootstrap && self.is_bootstrapped));
-        needed.any(|target| target.known.as_ref() == Some(peer))
+        needed.any(|target| target.last_peer.as_ref() == Some(peer))
     }
 }
 
 impl Target {
-    fn wait(&mut self, has_enough_peers: bool, rng: &mut Rng, now: Instant) {
-        let wait_max = if has_enough_peers { RETRY_AFTER_MAX_WITH_PEERS } else { RETRY_AFTER_MAX };
-        let wait = RETRY_AFTER_MIN.saturating_mul(1 << self.failures.min(16)).min(wait_max);
+    fn back_off(&mut self, has_enough_peers: bool, rng: &mut Rng, now: Instant) {
+        let backoff_max =
+            if has_enough_peers { RETRY_AFTER_MAX_WITH_PEERS } else { RETRY_AFTER_MAX };
+        let backoff = exponential_backoff(RETRY_AFTER_MIN, self.failures).min(backoff_max);
         self.failures = self.failures.saturating_add(1);
-        self.state = State::Waiting(now + rng.jittered(wait));
+        self.state = State::Waiting(now + rng.jittered(backoff));
     }
+
+    fn dial_options(&self) -> DialOpts {
+        let address = self.address.clone();
+        // Reusing the listening port fails for a minute after each closed connection.
+        match self.expected_peer {
+            Some(peer) => {
+                DialOpts::peer_id(peer).addresses(vec![address]).allocate_new_port().build()
+            }
+            None => DialOpts::unknown_peer_id().address(address).allocate_new_port().build(),
+        }
+    }
+}
+
+/// Returns `initial`, doubled for each failure.
+pub(crate) fn exponential_backoff(initial: Duration, failures: u32) -> Duration {
+    const DOUBLINGS_MAX: u32 = 16;
+    initial.saturating_mul(1 << failures.min(DOUBLINGS_MAX))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn place() -> Multiaddr {
+    fn address() -> Multiaddr {
         "/ip4/192.0.2.1/tcp/4001".parse().unwrap()
     }
 
@@ -232,7 +240,7 @@ mod tests {
 
     fn dialler_with_one_target(now: Instant) -> Dialler {
         let mut dialler = Dialler::default();
-        dialler.add(place(), None, now);
+        dialler.add(address(), None, now);
         dialler
     }
 
@@ -288,7 +296,7 @@ mod tests {
             assert_eq!(dialler.targets[0].failures, short_connections);
             now += RETRY_AFTER_MAX;
         }
-        assert!(dialler.wants(&peer));
+        assert!(dialler.is_configured(&peer));
 
         // The peer connects by itself, and this time the connection lasts.
         let peer_is_connected = |_: &PeerId| true;
@@ -319,7 +327,7 @@ mod tests {
         let now = Instant::now();
         let mut dialler = dialler_with_one_target(now);
 
-        dialler.give_up(&place());
+        dialler.give_up(&address());
 
         assert!(dialler.due(nobody_is_connected, now).is_none());
     }

@@ -8,6 +8,7 @@ use std::time::Instant;
 
 use dela_protocol::id::NodeId;
 use dela_protocol::removal::wire::Kind;
+use dela_protocol::wire::{Request, Response};
 use libp2p::core::ConnectedPoint;
 use libp2p::core::transport::TransportError;
 use libp2p::gossipsub::{self, MessageAcceptance};
@@ -91,10 +92,10 @@ impl Network {
                 // socket is still open.
                 self.swarm.close_connection(connection);
             }
-            BehaviourEvent::Mdns(mdns::Event::Discovered(found)) => {
+            BehaviourEvent::Mdns(mdns::Event::Discovered(discovered)) => {
                 let now = self.now().wall;
-                for (peer, place) in found {
-                    self.book.saw(peer, address::without_peer(place), now);
+                for (peer, address) in discovered {
+                    self.book.note_unverified_address(peer, address::without_peer(address), now);
                 }
                 self.dial_from_book();
             }
@@ -104,59 +105,65 @@ impl Network {
 
     fn on_connected(&mut self, peer: PeerId, connection: ConnectionId, endpoint: &ConnectedPoint) {
         let now = self.now();
-        let (place, outbound) = match endpoint {
-            ConnectedPoint::Dialer { address, .. } => {
-                (address::without_peer(address.clone()), true)
-            }
-            ConnectedPoint::Listener { send_back_addr, .. } => (send_back_addr.clone(), false),
+        let outbound = endpoint.is_dialer();
+        let address = match endpoint {
+            ConnectedPoint::Dialer { address, .. } => address::without_peer(address.clone()),
+            ConnectedPoint::Listener { send_back_addr, .. } => send_back_addr.clone(),
         };
         let Some(node) = address::node_of(&peer) else {
             // Cannot happen while libp2p is built with Ed25519 only.
             self.swarm.disconnect_peer_id(peer).ok();
             return;
         };
+        self.finish_book_dial(connection);
 
+        let is_configured = self.dialler.connected(connection, peer, now.instant);
+        if is_configured {
+            self.swarm.behaviour_mut().limits.bypass_peer_id(&peer);
+        }
+        let is_on_demand = self.on_demand.connected(&peer, connection, is_configured);
+        self.book.set_down(&peer, false);
+        if outbound && !is_on_demand {
+            self.book.reached(peer, &address, now.wall);
+        }
+
+        let is_first_connection = !self.links.contains_key(&peer);
+        if is_first_connection {
+            let link = Link {
+                node,
+                address,
+                outbound,
+                on_demand: is_on_demand.then_some(connection),
+                since: now.instant,
+                used_at: now.instant,
+                greeting: None,
+                slots: self.serving.slots_for_peer(),
+                software: None,
+                connection,
+                role: PeerRole::default(),
+            };
+            self.add_link(peer, link, is_configured);
+        }
+    }
+
+    /// Disconnects the peer that a new connection replaces, if it was dialled for that.
+    fn finish_book_dial(&mut self, connection: ConnectionId) {
         let replaced = self.book_dials.remove(&connection).and_then(|dial| dial.replaces);
         if let Some(replaced) = replaced {
             // This fails if the peer has already disconnected.
             self.swarm.disconnect_peer_id(replaced).ok();
         }
+    }
 
-        let is_wanted = self.dialler.connected(connection, peer, now.instant);
-        if is_wanted {
-            self.swarm.behaviour_mut().limits.bypass_peer_id(&peer);
-        }
-        let on_demand =
-            self.on_demand.connected(&peer, connection, is_wanted).then_some(connection);
-        self.book.set_down(&peer, false);
-        if outbound && on_demand.is_none() {
-            self.book.reached(peer, &place, now.wall);
-        }
-
-        if self.links.contains_key(&peer) {
-            return;
-        }
+    /// Reports a newly connected peer to the driver, and starts the exchanges with it.
+    fn add_link(&mut self, peer: PeerId, link: Link, is_configured: bool) {
         self.events.push_back(NetworkEvent::Connected {
-            node,
+            node: link.node,
             peer_id: peer.to_string(),
-            address: place.to_string(),
-            outbound,
-            network: if is_wanted { None } else { address::network(&place) },
+            address: link.address.to_string(),
+            outbound: link.outbound,
+            network: if is_configured { None } else { address::subnet_id(&link.address) },
         });
-
-        let link = Link {
-            node,
-            place,
-            outbound,
-            on_demand,
-            since: now.instant,
-            used_at: now.instant,
-            greeting: None,
-            slots: self.serving.slots_for_peer(),
-            software: None,
-            connection,
-            role: PeerRole::default(),
-        };
         self.links.insert(peer, link);
 
         if self.mutes.is_muted(&peer) {
@@ -164,7 +171,7 @@ impl Network {
         }
         self.send_role(peer);
         self.send_presence_to(peer);
-        self.compare_nodes(peer);
+        self.compare_node_records(peer);
     }
 
     fn on_closed(&mut self, peer: PeerId, connection: ConnectionId, remaining: u32) {
@@ -195,8 +202,10 @@ impl Network {
 
         self.outbox.disconnected(&peer, now.instant);
         self.end_rounds(&peer);
-        if self.role.is_leaf() && link.is_to_hub() && link.on_demand.is_none() {
-            self.compare_nodes_with_all();
+        // A leaf that has lost a hub needs current addresses to find another.
+        let was_chosen_hub = link.is_to_hub() && link.on_demand.is_none();
+        if self.role.is_leaf() && was_chosen_hub {
+            self.compare_node_records_with_all();
         }
 
         self.presences.forget(&peer);
@@ -214,9 +223,13 @@ impl Network {
         if let Some(BookDial { peer, .. }) = self.book_dials.remove(&connection) {
             tracing::debug!(%peer, %error, "cannot reach a node in the address book");
             self.book.failed(&peer, &mut self.rng, now);
-            if let DialError::WrongPeerId { obtained, address: place } = error {
+            if let DialError::WrongPeerId { obtained, address } = error {
                 // The node may have lost its data folder, and with it its key and its peers.
-                self.book.saw(*obtained, address::without_peer(place.clone()), now.wall);
+                self.book.note_unverified_address(
+                    *obtained,
+                    address::without_peer(address.clone()),
+                    now.wall,
+                );
             }
             self.dial_from_book();
             return;
@@ -224,18 +237,18 @@ impl Network {
 
         let has_enough_peers = self.has_enough_peers();
         let failed = self.dialler.failed(connection, has_enough_peers, &mut self.rng, now.instant);
-        let Some(place) = failed else { return };
+        let Some(address) = failed else { return };
 
         let reason = match error {
             DialError::LocalPeerId { .. } | DialError::NoAddresses => {
-                self.dialler.give_up(&place);
+                self.dialler.give_up(&address);
                 OURSELVES.to_owned()
             }
             // The peer is already connected another way, which the dialler will notice.
             DialError::DialPeerConditionFalse(_) => return,
             _ => dial_reason(error),
         };
-        self.events.push_back(NetworkEvent::DialFailed { address: place.to_string(), reason });
+        self.events.push_back(NetworkEvent::DialFailed { address: address.to_string(), reason });
     }
 
     /// Records a peer's software, or disconnects the peer if it lacks this federation's protocol.
@@ -251,7 +264,7 @@ impl Network {
                 "it is not a Dela node"
             };
             let reason = reason.to_owned();
-            let is_configured = self.dialler.wants(&peer);
+            let is_configured = self.dialler.is_configured(&peer);
             self.events.push_back(NetworkEvent::Foreign { node, reason, is_configured });
             self.swarm.disconnect_peer_id(peer).ok();
             return;
@@ -274,15 +287,16 @@ impl Network {
     fn on_gossip(&mut self, event: gossipsub::Event) {
         match event {
             gossipsub::Event::Message { propagation_source, message_id, message } => {
-                let waiting = PendingAnnouncement { message: message_id, from: propagation_source };
+                let announcement =
+                    PendingAnnouncement { message: message_id, from: propagation_source };
                 let Some(from) = self.node_of(&propagation_source) else {
-                    self.report(&waiting, MessageAcceptance::Ignore);
+                    self.report_validation(&announcement, MessageAcceptance::Ignore);
                     return;
                 };
-                let (token, evicted) = self.announcements.push(waiting);
+                let (token, evicted) = self.announcements.push(announcement);
                 if let Some(evicted) = evicted {
                     self.dropped.announcements += 1;
-                    self.report(&evicted, MessageAcceptance::Ignore);
+                    self.report_validation(&evicted, MessageAcceptance::Ignore);
                 }
                 let bytes = message.data;
                 self.events.push_back(NetworkEvent::Announced { from, token, bytes });
@@ -299,51 +313,56 @@ impl Network {
 
     fn on_sync(&mut self, event: EventOf<SyncCodec>) {
         match event {
-            request_response::Event::Message {
-                peer,
-                message: Message::Request { request_id, request, channel },
-                ..
-            } => {
-                let Some(node) = self.node_of(&peer) else { return };
-                match request {
-                    Ok(request) => match self.questions.push(request_id, peer, request, channel) {
-                        PushOutcome::Ask(token, request) => {
-                            let event = NetworkEvent::Requested { from: node, token, request };
-                            self.events.push_back(event);
-                        }
-                        PushOutcome::Held => {}
-                        PushOutcome::Dropped => self.dropped.questions += 1,
-                    },
-                    Err(malformed) => self.misbehaved(&peer, &malformed),
+            request_response::Event::Message { peer, message, .. } => match message {
+                Message::Request { request_id, request: Ok(request), channel } => {
+                    self.on_sync_request(peer, request_id, request, channel);
                 }
-            }
-            request_response::Event::Message {
-                peer,
-                message: Message::Response { request_id, response },
-                ..
-            } => {
-                if let Some(id) = self.end_request(&peer, request_id) {
-                    self.events.push_back(NetworkEvent::Answered { id, response });
+                Message::Request { request: Err(malformed), .. } => {
+                    self.misbehaved(&peer, &malformed);
                 }
-            }
+                Message::Response { request_id, response } => {
+                    if let Some(id) = self.end_request(&peer, request_id) {
+                        self.events.push_back(NetworkEvent::Answered { id, response });
+                    }
+                }
+            },
             request_response::Event::OutboundFailure { peer, request_id, error, .. } => {
                 if let Some(id) = self.end_request(&peer, request_id) {
-                    let RequestFailure { malformed, reason } = failure(&error);
+                    let RequestFailure { malformed, reason } = describe_failure(&error);
                     self.dropped.malformed += u64::from(malformed);
                     self.events.push_back(NetworkEvent::Failed { id, malformed, reason });
                 }
             }
             request_response::Event::InboundFailure { request_id, .. }
             | request_response::Event::ResponseSent { request_id, .. } => {
-                // The finished request may have made room for a request for a page that was held.
                 self.questions.ended(request_id);
-                while let Some(ReleasedRequest { peer, token, request }) =
-                    self.questions.next_held()
-                {
-                    if let Some(from) = self.node_of(&peer) {
-                        self.events.push_back(NetworkEvent::Requested { from, token, request });
-                    }
-                }
+                self.release_held_requests();
+            }
+        }
+    }
+
+    fn on_sync_request(
+        &mut self,
+        peer: PeerId,
+        id: request_response::InboundRequestId,
+        request: Request,
+        channel: ResponseChannel<Response>,
+    ) {
+        let Some(from) = self.node_of(&peer) else { return };
+        match self.questions.push(id, peer, request, channel) {
+            PushOutcome::Ask(token, request) => {
+                self.events.push_back(NetworkEvent::Requested { from, token, request });
+            }
+            PushOutcome::Held => {}
+            PushOutcome::Dropped => self.dropped.questions += 1,
+        }
+    }
+
+    /// Passes to the driver the held requests for pages for which there is room now.
+    fn release_held_requests(&mut self) {
+        while let Some(ReleasedRequest { peer, token, request }) = self.questions.next_held() {
+            if let Some(from) = self.node_of(&peer) {
+                self.events.push_back(NetworkEvent::Requested { from, token, request });
             }
         }
     }
@@ -354,18 +373,20 @@ impl Network {
         &mut self,
         lane: Lane,
         event: request_response::Event<Q, A>,
-        incoming: impl FnOnce(Q, ResponseChannel<A>) -> Incoming,
+        wrap_request: impl FnOnce(Q, ResponseChannel<A>) -> Incoming,
     ) -> Option<(Outgoing, A)> {
         match event {
             request_response::Event::Message { peer, message, .. } => match message {
                 Message::Request { request, channel, .. } => {
-                    self.serving.push(peer, incoming(request, channel), Instant::now());
+                    self.serving.push(peer, wrap_request(request, channel), Instant::now());
                 }
                 Message::Response { request_id, response } => {
+                    // Responses about removals do not keep an on-demand connection open.
                     if !matches!(lane, Lane::Removals(_)) {
                         self.mark_used(&peer);
                     }
-                    return Some((self.outbox.answered(lane, request_id)?, response));
+                    let request = self.outbox.answered(lane, request_id)?;
+                    return Some((request, response));
                 }
             },
             request_response::Event::OutboundFailure { request_id, error, .. } => {
@@ -408,9 +429,9 @@ struct RequestFailure {
     reason: String,
 }
 
-fn failure(error: &OutboundFailure) -> RequestFailure {
+fn describe_failure(error: &OutboundFailure) -> RequestFailure {
     let reason = match error {
-        OutboundFailure::Io(error) => match codec::blame(error) {
+        OutboundFailure::Io(error) => match codec::protocol_violation(error) {
             Some(malformed) => {
                 return RequestFailure { malformed: true, reason: malformed.to_string() };
             }

@@ -95,7 +95,8 @@ impl Body for PieceAnswer {
         let (from, question, source, slots) = match self {
             Self::Deferred { from, question, source, slots } => (from, question, source, slots),
             Self::Ready(data) => {
-                let frame = OptionalFrame::new(data, false, ANSWER_BYTES_MAX)?;
+                let compress = false;
+                let frame = OptionalFrame::new(data, compress, ANSWER_BYTES_MAX)?;
                 return frame.write(io).await;
             }
         };
@@ -103,30 +104,46 @@ impl Body for PieceAnswer {
         // The thread holds the slot, because it keeps running if the stream times out.
         let slot = slots.for_piece().await?;
         let compression = slots.compression();
-        let encode = move |data: Option<Vec<u8>>| {
-            let compress = compression.applies_to(data.as_ref().map_or(0, Vec::len));
-            (OptionalFrame::new(data, compress, ANSWER_BYTES_MAX), !compress)
-        };
-        let encode_relayed = encode.clone();
-
         let (mut encoded, relayed, _slot) = spawn_blocking(move || {
             let data = source.piece(&question);
             let relayed = if data.is_none() { source.relay(from, question) } else { None };
-            (encode(data), relayed, slot)
+            (EncodedPiece::new(data, &compression), relayed, slot)
         })
         .await?;
 
+        // This node lacks the piece, but can fetch it from another.
         if let Some(relayed) = relayed {
             let data = relayed.await;
-            encoded = spawn_blocking(move || encode_relayed(data)).await?;
+            let compression = slots.compression();
+            encoded = spawn_blocking(move || EncodedPiece::new(data, &compression)).await?;
         }
+        encoded?.write(io, &slots.compression()).await
+    }
+}
 
-        let (frame, is_timed) = encoded;
-        let frame = frame?;
+/// A piece that is ready to be sent.
+struct EncodedPiece {
+    frame: OptionalFrame,
+    /// Whether it is full and uncompressed, so that its write measures the link's speed.
+    is_timed: bool,
+}
+
+impl EncodedPiece {
+    fn new(data: Option<Vec<u8>>, compression: &Compression) -> io::Result<Self> {
+        let compress = compression.applies_to(data.as_ref().map_or(0, Vec::len));
+        let frame = OptionalFrame::new(data, compress, ANSWER_BYTES_MAX)?;
+        Ok(Self { frame, is_timed: !compress })
+    }
+
+    async fn write<T: AsyncWrite + Unpin + Send>(
+        &self,
+        io: &mut T,
+        compression: &Compression,
+    ) -> io::Result<()> {
         let started_at = Instant::now();
-        frame.write(io).await?;
-        if is_timed {
-            slots.compression().observe(started_at.elapsed());
+        self.frame.write(io).await?;
+        if self.is_timed {
+            compression.observe(started_at.elapsed());
         }
         Ok(())
     }

@@ -55,6 +55,7 @@ impl PendingHandshakes {
             self.abort_oldest();
         }
 
+        // The future owns this token, so its entry expires when it completes or is dropped.
         let alive = Arc::new(());
         let (abort, registration) = AbortHandle::new_pair();
         self.all.push_back(Handshake { network, abort, alive: Arc::downgrade(&alive) });
@@ -72,10 +73,13 @@ impl PendingHandshakes {
         for pending in &self.all {
             *counts.entry(pending.network).or_default() += 1;
         }
-        let busiest_network =
-            counts.into_iter().max_by_key(|(_, count)| *count).map(|(network, _)| network);
-        let oldest = self.all.iter().position(|pending| Some(pending.network) == busiest_network);
-        if let Some(oldest) = oldest.and_then(|oldest| self.all.remove(oldest)) {
+        let Some((busiest_network, _)) = counts.into_iter().max_by_key(|(_, count)| *count) else {
+            return;
+        };
+
+        // The queue is in order of arrival.
+        let oldest_index = self.all.iter().position(|pending| pending.network == busiest_network);
+        if let Some(oldest) = oldest_index.and_then(|index| self.all.remove(index)) {
             oldest.abort.abort();
         }
     }
@@ -114,17 +118,20 @@ impl<T: Send + 'static> Transport for Handshakes<T> {
         let Self { inner, pending } = &mut *self;
         Pin::new(inner).poll(context).map(|event| {
             let network = match &event {
-                TransportEvent::Incoming { send_back_addr, .. } => address::network(send_back_addr),
+                TransportEvent::Incoming { send_back_addr, .. } => {
+                    address::subnet_id(send_back_addr)
+                }
                 _ => None,
             };
             event.map_upgrade(|upgrade| {
-                pending.begin(network, upgrade).map(|result| result.unwrap_or_else(aborted)).boxed()
+                let abortable = pending.begin(network, upgrade);
+                abortable.map(|result| result.unwrap_or_else(abort_error)).boxed()
             })
         })
     }
 }
 
-fn aborted<T>(_: Aborted) -> io::Result<T> {
+fn abort_error<T>(_: Aborted) -> io::Result<T> {
     Err(io::Error::new(io::ErrorKind::TimedOut, "too many pending handshakes"))
 }
 

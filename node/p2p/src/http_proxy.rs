@@ -46,7 +46,7 @@ impl Tunnel {
 }
 
 /// Returns an address as `host:port`, for the `CONNECT` request.
-fn place(address: &Multiaddr) -> Option<String> {
+fn host_and_port(address: &Multiaddr) -> Option<String> {
     let mut parts = address.iter();
     let host = match parts.next()? {
         Protocol::Ip4(ip) => ip.to_string(),
@@ -58,56 +58,65 @@ fn place(address: &Multiaddr) -> Option<String> {
     Some(format!("{host}:{port}"))
 }
 
-async fn connect_directly(place: String) -> io::Result<Compat<TcpStream>> {
-    let stream = TcpStream::connect(place).await?;
+async fn connect_directly(host_and_port: String) -> io::Result<Compat<TcpStream>> {
+    let stream = TcpStream::connect(host_and_port).await?;
     stream.set_nodelay(true)?;
     Ok(stream.compat())
 }
 
-async fn connect_either_way(proxy: Proxy, place: String) -> io::Result<Compat<TcpStream>> {
-    let mut direct = connect_directly(place.clone()).fuse().boxed();
+async fn connect_either_way(proxy: Proxy, host_and_port: String) -> io::Result<Compat<TcpStream>> {
+    let mut direct = connect_directly(host_and_port.clone()).fuse().boxed();
     if let Ok(Ok(stream)) = tokio::time::timeout(DIRECT_WITHIN, &mut direct).await {
         return Ok(stream);
     }
-    // The proxy's refusal is the error that an operator can act on.
+    // The direct attempt goes on, and races the proxy.
     tokio::select! {
         Ok(stream) = &mut direct => Ok(stream),
-        tunnelled = connect(proxy, place) => match tunnelled {
-            Err(error) => tokio::time::timeout(3 * DIRECT_WITHIN, direct).await.unwrap_or(Err(error)),
-            stream => stream,
+        tunnelled = connect_through_proxy(proxy, host_and_port) => match tunnelled {
+            Ok(stream) => Ok(stream),
+            // If the direct attempt hangs, the proxy's refusal is the error that an operator can act on.
+            Err(refusal) => tokio::time::timeout(3 * DIRECT_WITHIN, direct).await.unwrap_or(Err(refusal)),
         },
     }
 }
 
-async fn connect(proxy: Proxy, place: String) -> io::Result<Compat<TcpStream>> {
-    let (host, port) = place.rsplit_once(':').unwrap_or_default();
+async fn connect_through_proxy(
+    proxy: Proxy,
+    host_and_port: String,
+) -> io::Result<Compat<TcpStream>> {
+    let (host, port) = host_and_port.rsplit_once(':').unwrap_or_default();
     if proxy.is_bypassed(host, port.parse().unwrap_or_default()) {
-        return connect_directly(place).await;
+        return connect_directly(host_and_port).await;
     }
 
     let authority = proxy.authority();
-    let failed = |error: &dyn core::fmt::Display| {
-        io::Error::other(format!("the proxy {authority} cannot connect to {place}: {error}"))
+    let proxy_error = |error: &dyn core::fmt::Display| {
+        io::Error::other(format!(
+            "the proxy {authority} cannot connect to {host_and_port}: {error}"
+        ))
     };
 
-    let mut stream = TcpStream::connect(authority).await.map_err(|error| failed(&error))?;
+    let mut stream = TcpStream::connect(authority).await.map_err(|error| proxy_error(&error))?;
     stream.set_nodelay(true)?;
-    stream.write_all(proxy.connect_request(&place).as_bytes()).await?;
+    stream.write_all(proxy.connect_request(&host_and_port).as_bytes()).await?;
 
     // Read one byte at a time, because the bytes after the header belong to the peer.
     let mut response = Vec::new();
     while !response.ends_with(b"\r\n\r\n") {
         if response.len() >= ANSWER_BYTES_MAX {
-            return Err(failed(&"its response header is too long"));
+            return Err(proxy_error(&"its response header is too long"));
         }
-        response.push(stream.read_u8().await.map_err(|error| failed(&error))?);
+        response.push(stream.read_u8().await.map_err(|error| proxy_error(&error))?);
     }
 
     let response = String::from_utf8_lossy(&response);
-    match response.split(' ').nth(1).unwrap_or_default() {
-        status if status.len() == 3 && status.starts_with('2') => Ok(stream.compat()),
-        "407" => Err(failed(&"HTTP 407; check `outbound.proxy_credentials_file`")),
-        _ => Err(failed(&response.lines().next().unwrap_or_default().escape_debug())),
+    // The status line has the form `HTTP/1.1 200 Connection established`.
+    let status = response.split(' ').nth(1).unwrap_or_default();
+    let is_success = status.len() == 3 && status.starts_with('2');
+    match status {
+        _ if is_success => Ok(stream.compat()),
+        "407" => Err(proxy_error(&"HTTP 407; check `outbound.proxy_credentials_file`")),
+        _ => Err(proxy_error(&response.lines().next().unwrap_or_default().escape_debug())),
     }
 }
 
@@ -134,14 +143,14 @@ impl Transport for Tunnel {
         address: Multiaddr,
         _: DialOpts,
     ) -> Result<Self::Dial, TransportError<io::Error>> {
-        let Some(place) = place(&address) else {
+        let Some(host_and_port) = host_and_port(&address) else {
             return Err(TransportError::MultiaddrNotSupported(address));
         };
         let proxy = self.proxy.clone();
         Ok(if self.is_fallback {
-            connect_either_way(proxy, place).boxed()
+            connect_either_way(proxy, host_and_port).boxed()
         } else {
-            connect(proxy, place).boxed()
+            connect_through_proxy(proxy, host_and_port).boxed()
         })
     }
 
@@ -163,7 +172,7 @@ mod tests {
     /// received, and the bytes read from the tunnel.
     async fn connect_through_mock(answer: &'static str) -> (String, io::Result<String>) {
         let proxy = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let place = Proxy::parse(&format!("a:b@{}", proxy.local_addr().unwrap())).unwrap();
+        let setting = Proxy::parse(&format!("a:b@{}", proxy.local_addr().unwrap())).unwrap();
         let answering = async {
             let (mut stream, _) = proxy.accept().await.unwrap();
             let mut request = vec![0; 1_000];
@@ -172,7 +181,8 @@ mod tests {
             String::from_utf8(request[..length].to_vec()).unwrap()
         };
         let connecting = async {
-            let stream = connect(place, "data.havsvik.example:443".to_owned()).await?;
+            let stream =
+                connect_through_proxy(setting, "data.havsvik.example:443".to_owned()).await?;
             let mut rest = String::new();
             stream.into_inner().read_to_string(&mut rest).await?;
             Ok(rest)
@@ -217,7 +227,7 @@ mod tests {
             ("/ip4/192.0.2.1/udp/443", None),
             ("/memory/1", None),
         ] {
-            assert_eq!(place(&address.parse().unwrap()).as_deref(), wanted, "{address}");
+            assert_eq!(host_and_port(&address.parse().unwrap()).as_deref(), wanted, "{address}");
         }
     }
 }

@@ -16,13 +16,13 @@ use crate::Network;
 #[derive(Debug, Default)]
 pub(crate) struct KnownNodesPublisher {
     sender: watch::Sender<Arc<Vec<KnownNode>>>,
-    seen: Option<(u64, BTreeSet<PeerId>)>,
+    built_from: Option<(u64, BTreeSet<PeerId>)>,
 }
 
 impl KnownNodesPublisher {
     /// Has the views rebuilt at the next tick.
     pub(crate) fn invalidate(&mut self) {
-        self.seen = None;
+        self.built_from = None;
     }
 }
 
@@ -40,20 +40,25 @@ impl Network {
     /// Rebuilds the view if the address book or the connections have changed.
     pub(crate) fn publish_known_nodes(&mut self) {
         let connected: BTreeSet<PeerId> = self.links.keys().copied().collect();
-        let seen = (self.book.revision(), connected);
-        if self.known_nodes.seen.as_ref() == Some(&seen) {
+        let current_state = (self.book.revision(), connected);
+        if self.known_nodes.built_from.as_ref() == Some(&current_state) {
             return;
         }
 
         self.publish_topology();
         let now = self.now();
-        let (_, connected) = &seen;
+        let (_, connected) = &current_state;
         let nodes = self.book.nodes().map(|(peer, entry)| {
-            entry.to_known_node(peer, self.dialler.wants(peer), connected.contains(peer), now)
+            entry.to_known_node(
+                peer,
+                self.dialler.is_configured(peer),
+                connected.contains(peer),
+                now,
+            )
         });
         let mut nodes: Vec<_> = nodes.collect();
         nodes.sort_by_key(|known| known.node);
         self.known_nodes.sender.send_replace(Arc::new(nodes));
-        self.known_nodes.seen = Some(seen);
+        self.known_nodes.built_from = Some(current_state);
     }
 }

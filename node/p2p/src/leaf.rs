@@ -33,6 +33,16 @@ impl Link {
     pub(crate) fn is_to_hub(&self) -> bool {
         self.outbound && self.role.is_member && !self.role.is_leaf()
     }
+
+    /// Returns whether the peer could be a hub, and still has time to prove its membership.
+    fn may_yet_prove_hub(&self) -> bool {
+        self.outbound && !self.role.is_leaf() && self.since.elapsed() < PROOF_WITHIN
+    }
+
+    /// Returns whether the peer has proved its membership, or has had its time to do so.
+    fn is_membership_settled(&self) -> bool {
+        self.role.is_member || self.since.elapsed() >= PROOF_WITHIN
+    }
 }
 
 impl Network {
@@ -40,8 +50,8 @@ impl Network {
     /// found its own hubs.
     #[doc(hidden)]
     pub fn use_for_bootstrap(&mut self, addresses: &[String]) {
-        for place in address::read(addresses) {
-            self.dialler.mark_bootstrap(&address::without_peer(place));
+        for address in address::parse_all(addresses) {
+            self.dialler.mark_bootstrap(&address::without_peer(address));
         }
     }
 
@@ -58,79 +68,105 @@ impl Network {
 
     /// Returns the members' nodes that may be hubs, and are neither failing nor unproven.
     fn hub_candidates(&self, now: Instant) -> Vec<NodeId> {
-        let is_member = |agency: AgencyId| {
-            let council = self.role.council.as_ref();
-            council.is_some_and(|council| council.admittance(&agency) == Admittance::Full)
-        };
-        let is_untried = |peer: &PeerId| {
-            self.links.get(peer).is_none_or(|link| {
-                link.outbound && !link.role.is_leaf() && link.since.elapsed() < PROOF_WITHIN
-            })
-        };
-        let due = self.book.nodes().filter(|(peer, entry)| {
-            entry.is_due(now) && entry.agency().is_none_or(is_member) && is_untried(peer)
-        });
-        due.filter_map(|(peer, _)| address::node_of(peer)).collect()
+        let mut candidates = Vec::new();
+        for (peer, entry) in self.book.nodes() {
+            let may_be_member = entry.agency().is_none_or(|agency| self.is_admitted(&agency));
+            let may_be_hub = self.links.get(peer).is_none_or(Link::may_yet_prove_hub);
+            if entry.is_due(now) && may_be_member && may_be_hub {
+                candidates.extend(address::node_of(peer));
+            }
+        }
+        candidates
+    }
+
+    fn is_admitted(&self, agency: &AgencyId) -> bool {
+        let council = self.role.council.as_ref();
+        council.is_some_and(|council| council.admittance(agency) == Admittance::Full)
     }
 
     /// Dials the chosen hubs, and gives up the other connections.
     pub(crate) fn keep_hubs(&mut self, now: Instant) {
-        let hubs = || self.links.iter().filter(|(_, link)| link.is_to_hub());
-        let connected: Vec<NodeId> = hubs().map(|(_, link)| link.node).collect();
-        let available = [self.hub_candidates(now), connected.clone()].concat();
+        let hub_links = self.links.values().filter(|link| link.is_to_hub());
+        let connected_hubs: Vec<NodeId> = hub_links.map(|link| link.node).collect();
+        let available_hubs = [self.hub_candidates(now), connected_hubs.clone()].concat();
 
+        // The peers from an invitation are needed until one hub is connected and another is known.
         self.dialler.is_bootstrapped =
-            connected.iter().any(|hub| available.iter().any(|other| other != hub));
-        if self.dialler.is_bootstrapped
-            && let Some((_, link)) = hubs().find(|(peer, _)| self.dialler.wants(peer))
-        {
-            self.leaf.choice.prefer(link.node);
+            connected_hubs.iter().any(|hub| available_hubs.iter().any(|other| other != hub));
+        if self.dialler.is_bootstrapped {
+            self.prefer_configured_hub();
         }
 
+        self.rotate_hubs_if_due(&connected_hubs, now);
+        self.dial_chosen_hubs(&available_hubs);
+        self.release_other_connections(&connected_hubs);
+    }
+
+    fn prefer_configured_hub(&mut self) {
+        let configured_hub = self
+            .links
+            .iter()
+            .find(|(peer, link)| link.is_to_hub() && self.dialler.is_configured(peer));
+        if let Some((_, link)) = configured_hub {
+            self.leaf.choice.prefer(link.node);
+        }
+    }
+
+    fn rotate_hubs_if_due(&mut self, connected_hubs: &[NodeId], now: Instant) {
         let rotate_at =
             *self.leaf.rotate_at.get_or_insert_with(|| now + self.rng.jittered(HUB_ROTATION));
         if rotate_at <= now {
             self.leaf.rotate_at = None;
-            self.leaf.choice.rotate(&connected);
+            self.leaf.choice.rotate(connected_hubs);
         }
+    }
 
-        // A hub that is not chosen would otherwise be shown as down long after a brief outage.
-        let is_available =
-            |peer: &PeerId| address::node_of(peer).is_some_and(|node| available.contains(&node));
-        let down = self.book.nodes().find(|(peer, entry)| entry.is_down && is_available(peer));
-        let down = down.map(|(peer, _)| *peer);
-
-        let chosen = self.leaf.choice.choose(&available);
-        for peer in chosen.iter().filter_map(address::peer_of).chain(down) {
+    fn dial_chosen_hubs(&mut self, available_hubs: &[NodeId]) {
+        // One hub that is down is dialled too, or it would be shown as down long after a brief outage.
+        let hub_to_recheck = self.first_hub_down(available_hubs);
+        let chosen = self.leaf.choice.choose(available_hubs);
+        for peer in chosen.iter().filter_map(address::peer_of).chain(hub_to_recheck) {
             if !self.links.contains_key(&peer) && !self.is_dialling(&peer) {
-                self.dial_entry(peer, self.book.places_of(&peer), None);
+                self.dial_entry(peer, self.book.addresses_of(&peer), None);
             }
         }
+    }
 
-        self.release_other_connections(&connected);
+    fn first_hub_down(&self, hubs: &[NodeId]) -> Option<PeerId> {
+        let is_hub =
+            |peer: &PeerId| address::node_of(peer).is_some_and(|node| hubs.contains(&node));
+        let (peer, _) = self.book.nodes().find(|(peer, entry)| entry.is_down && is_hub(peer))?;
+        Some(*peer)
     }
 
     /// Keeps the chosen hubs among the connected ones, and makes other connections on-demand ones.
     fn release_other_connections(&mut self, connected_hubs: &[NodeId]) {
-        let kept = self.leaf.choice.choose(connected_hubs);
+        let chosen_hubs = self.leaf.choice.choose(connected_hubs);
+        let has_all_hubs = chosen_hubs.len() == HUBS_PER_LEAF;
+
         for peer in self.links.keys().copied().collect::<Vec<_>>() {
             let Some(link) = self.links.get(&peer) else { continue };
-            let is_known = link.role.is_member || link.since.elapsed() >= PROOF_WITHIN;
-            if kept.contains(&link.node) {
+            if chosen_hubs.contains(&link.node) {
                 self.adopt_on_demand(peer);
-            } else if kept.len() == HUBS_PER_LEAF
-                && is_known
-                && link.is_chosen()
-                && !self.dialler.wants(&peer)
-            {
-                let now = self.now();
-                if link.is_to_hub() {
-                    self.book.ended(&peer, Duration::MAX, &mut self.rng, now);
-                } else {
-                    self.book.failed(&peer, &mut self.rng, now);
-                }
-                self.make_on_demand(peer);
+                continue;
+            }
+
+            let is_from_book = link.is_chosen() && !self.dialler.is_configured(&peer);
+            if has_all_hubs && is_from_book && link.is_membership_settled() {
+                self.release_connection(peer, link.is_to_hub());
             }
         }
+    }
+
+    /// Makes a connection an on-demand one. It counts as a lasting one if it leads to a hub, and
+    /// otherwise as a failure, so that the peer is not soon chosen again.
+    fn release_connection(&mut self, peer: PeerId, is_to_hub: bool) {
+        let now = self.now();
+        if is_to_hub {
+            self.book.ended(&peer, Duration::MAX, &mut self.rng, now);
+        } else {
+            self.book.failed(&peer, &mut self.rng, now);
+        }
+        self.make_on_demand(peer);
     }
 }

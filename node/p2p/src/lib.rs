@@ -245,7 +245,7 @@ pub struct Dropped {
 #[derive(Debug)]
 struct Link {
     node: NodeId,
-    place: Multiaddr,
+    address: Multiaddr,
     outbound: bool,
     /// The connection, if it was made for a request and not by this node's own choice.
     on_demand: Option<ConnectionId>,
@@ -316,7 +316,7 @@ pub struct Network {
 }
 
 /// Creates an interval that delays missed ticks instead of firing them in a burst.
-fn ticking(every: Duration) -> Interval {
+fn steady_interval(every: Duration) -> Interval {
     let mut tick = interval(every);
     tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
     tick
@@ -347,17 +347,17 @@ impl Places {
         external: &[String],
         kind: TransportKind,
     ) -> Result<Self, NetworkError> {
-        let read = |texts: &[String], purpose| {
+        let parse_all = |texts: &[String], purpose| {
             let parsed = texts.iter().map(|text| address::parse(text, purpose, kind));
             parsed.collect::<Result<Vec<_>, _>>()
         };
 
-        let peers = read(peers, Purpose::Dial)?;
+        let peers = parse_all(peers, Purpose::Dial)?;
         if peers.len() > config::TARGETS_MAX {
             return Err(NetworkError::TooManyPeers);
         }
-        let listen = read(listen, Purpose::Listen)?;
-        let external = read(external, Purpose::External)?;
+        let listen = parse_all(listen, Purpose::Listen)?;
+        let external = parse_all(external, Purpose::External)?;
         Ok(Self { listen, peers, external })
     }
 }
@@ -388,8 +388,8 @@ impl Network {
         policy: &Policy,
     ) -> Result<(Self, mpsc::Sender<Call>), NetworkError> {
         let kind = config.transport;
-        let places = Places::read(&config.listen, &config.peers, &config.external, kind)?;
-        let Places { listen, peers, external } = places;
+        let addresses = Places::read(&config.listen, &config.peers, &config.external, kind)?;
+        let Places { listen, peers, external } = addresses;
 
         let key = identity::Keypair::ed25519_from_bytes(config.secret)
             .map_err(|error| NetworkError::Setup(error.to_string()))?;
@@ -402,10 +402,10 @@ impl Network {
         let (mut swarm, caller) = transport::swarm(&config, policy, &key, behaviour, &traffic)?;
         let listeners = listen
             .into_iter()
-            .map(|place| listeners::open(&mut swarm, address::without_peer(place)))
+            .map(|address| listeners::open(&mut swarm, address::without_peer(address)))
             .collect::<Result<_, _>>()?;
-        for place in external {
-            swarm.add_external_address(address::without_peer(place));
+        for address in external {
+            swarm.add_external_address(address::without_peer(address));
         }
 
         let mut book = AddressBook::new(peer, kind);
@@ -452,10 +452,10 @@ impl Network {
             clock_jumps: ClockJumpDetector::default(),
             rotate_at: None,
             rng: Rng::new(),
-            tick: ticking(config.pace.tick),
+            tick: steady_interval(config.pace.tick),
         };
-        for place in peers {
-            network.keep(place);
+        for address in peers {
+            network.add_configured_peer(address);
         }
         network.renew_own_record();
         network.publish_known_nodes();
@@ -516,12 +516,16 @@ impl Network {
             Verdict::Ignore => MessageAcceptance::Ignore,
             Verdict::Reject => MessageAcceptance::Reject,
         };
-        if let Some(waiting) = self.announcements.take(token) {
-            self.report(&waiting, acceptance);
+        if let Some(announcement) = self.announcements.take(token) {
+            self.report_validation(&announcement, acceptance);
         }
     }
 
-    fn report(&mut self, waiting: &pending::PendingAnnouncement, acceptance: MessageAcceptance) {
+    fn report_validation(
+        &mut self,
+        waiting: &pending::PendingAnnouncement,
+        acceptance: MessageAcceptance,
+    ) {
         let gossip = &mut self.swarm.behaviour_mut().gossip;
         gossip.report_message_validation_result(&waiting.message, &waiting.from, acceptance);
     }
@@ -529,19 +533,19 @@ impl Network {
     /// Sends a request to a connected node. [`NetworkEvent::Answered`] or [`NetworkEvent::Failed`]
     /// follows, with this `id`.
     pub fn request(&mut self, to: NodeId, id: u64, request: Request) {
-        let peer = address::peer_of(&to).filter(|peer| self.links.contains_key(peer));
-        if let Some(peer) = peer {
-            if matches!(request, Request::Membership(membership::Question::Hello(_)))
-                && let Some(link) = self.links.get_mut(&peer)
-            {
-                link.greeting = Some(id);
-            }
-            let sent = self.swarm.behaviour_mut().sync.send_request(&peer, Ok(request));
-            self.requests.insert(sent, id);
-        } else {
+        let Some(peer) = address::peer_of(&to).filter(|peer| self.links.contains_key(peer)) else {
             let reason = "the node is not connected".to_owned();
             self.events.push_back(NetworkEvent::Failed { id, malformed: false, reason });
+            return;
+        };
+
+        // Requests about files wait for the response to our greeting.
+        let is_greeting = matches!(request, Request::Membership(membership::Question::Hello(_)));
+        if is_greeting && let Some(link) = self.links.get_mut(&peer) {
+            link.greeting = Some(id);
         }
+        let outbound_id = self.swarm.behaviour_mut().sync.send_request(&peer, Ok(request));
+        self.requests.insert(outbound_id, id);
     }
 
     /// Responds to a request. The response is dropped if the peer has stopped waiting.
@@ -611,29 +615,29 @@ impl Network {
     }
 
     /// Adds a peer to stay connected to, and dials it.
-    pub fn dial(&mut self, address: &str) -> Result<(), NetworkError> {
-        let place = address::parse(address, Purpose::Dial, self.transport)?;
+    pub fn dial(&mut self, text: &str) -> Result<(), NetworkError> {
+        let address = address::parse(text, Purpose::Dial, self.transport)?;
         if self.dialler.count() >= config::TARGETS_MAX {
             return Err(NetworkError::TooManyPeers);
         }
-        self.keep(place);
+        self.add_configured_peer(address);
         self.dial_due();
         Ok(())
     }
 
-    fn keep(&mut self, place: Multiaddr) {
-        let (place, expected) = address::split(place);
-        if expected.as_ref() == Some(self.swarm.local_peer_id()) {
+    fn add_configured_peer(&mut self, address: Multiaddr) {
+        let (address, expected_peer) = address::split(address);
+        if expected_peer.as_ref() == Some(self.swarm.local_peer_id()) {
             self.events.push_back(NetworkEvent::DialFailed {
-                address: place.to_string(),
+                address: address.to_string(),
                 reason: events::OURSELVES.to_owned(),
             });
         } else {
-            if let Some(peer) = &expected {
+            if let Some(peer) = &expected_peer {
                 // Configured peers are exempt from the connection limits.
                 self.swarm.behaviour_mut().limits.bypass_peer_id(peer);
             }
-            self.dialler.add(place, expected, Instant::now());
+            self.dialler.add(address, expected_peer, Instant::now());
         }
     }
 
@@ -655,8 +659,8 @@ impl Network {
 
     fn own_addresses(&self) -> impl Iterator<Item = Multiaddr> {
         let own = *self.swarm.local_peer_id();
-        let places = self.swarm.external_addresses().chain(self.swarm.listeners());
-        places.filter_map(move |place| place.clone().with_p2p(own).ok())
+        let addresses = self.swarm.external_addresses().chain(self.swarm.listeners());
+        addresses.filter_map(move |address| address.clone().with_p2p(own).ok())
     }
 
     /// Returns the nodes that are connected.
@@ -664,7 +668,7 @@ impl Network {
         let peers = self.links.iter().map(|(peer, link)| Peer {
             node: link.node,
             peer_id: peer.to_string(),
-            address: link.place.to_string(),
+            address: link.address.to_string(),
             outbound: link.outbound,
             software: link.software.clone(),
         });

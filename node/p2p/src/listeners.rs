@@ -21,18 +21,19 @@ const ADDRESS_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub(crate) fn open(
     swarm: &mut Swarm<Behaviour>,
-    place: Multiaddr,
+    address: Multiaddr,
 ) -> Result<ListenerId, NetworkError> {
-    let address = place.to_string();
-    if let Some(socket) = address::socket(&place) {
+    let text = address.to_string();
+    if let Some(socket) = address::socket(&address) {
         check_unused(socket).map_err(|error| NetworkError::Listen {
-            address: address.clone(),
+            address: text.clone(),
             reason: error.to_string(),
         })?;
     }
-    swarm
-        .listen_on(place)
-        .map_err(|error| NetworkError::Listen { address, reason: events::transport_reason(&error) })
+    swarm.listen_on(address).map_err(|error| NetworkError::Listen {
+        address: text,
+        reason: events::transport_reason(&error),
+    })
 }
 
 /// Fails if another listener has the address. libp2p sets `SO_REUSEPORT`, so two nodes could
@@ -56,8 +57,10 @@ impl Network {
         let deadline = Instant::now() + ADDRESS_TIMEOUT;
         let mut reported = HashSet::new();
         while Instant::now() < deadline {
-            let event = if self.listeners.iter().all(|listener| reported.contains(listener)) {
-                // A wildcard listener reports its interfaces one by one, from one system reply.
+            let have_all_reported =
+                self.listeners.iter().all(|listener| reported.contains(listener));
+            let event = if have_all_reported {
+                // A wildcard listener reports its interfaces one by one, so take the events that are ready.
                 self.swarm.select_next_some().now_or_never()
             } else {
                 timeout_at(deadline, self.swarm.select_next_some()).await.ok()

@@ -59,10 +59,8 @@ impl MutedPeers {
 
     /// Removes and returns the peers whose mute has expired.
     pub(crate) fn ended(&mut self, now: Instant) -> Vec<PeerId> {
-        let (ended, muted): (Vec<_>, Vec<_>) =
-            self.0.iter().map(|(peer, it)| (*peer, *it)).partition(|(_, it)| it.until <= now);
-        self.0 = muted.into_iter().collect();
-        ended.into_iter().map(|(peer, _)| peer).collect()
+        let ended = self.0.extract_if(.., |_, muted| muted.until <= now);
+        ended.map(|(peer, _)| peer).collect()
     }
 
     /// Returns the muted peers that have exceeded [`FLOOD_BYTES`]. `received` returns a peer's byte

@@ -62,6 +62,7 @@ impl OnDemand {
         is_configured: bool,
     ) -> bool {
         self.failed_at.remove(peer);
+        // A connection to a configured peer is always an ordinary one, so its on-demand dial ends here.
         if is_configured {
             self.closed(peer, connection);
         }
@@ -80,8 +81,7 @@ impl OnDemand {
 
     /// Handles any failed dial, and returns its peer if it was an on-demand one.
     pub(crate) fn failed(&mut self, connection: ConnectionId, now: Instant) -> Option<PeerId> {
-        let found = self.dials.iter().find(|(_, dial)| dial.connection == connection);
-        let peer = *found?.0;
+        let (&peer, _) = self.dials.iter().find(|(_, dial)| dial.connection == connection)?;
         self.dials.remove(&peer);
         self.failed_at.retain(|_, at| now.duration_since(*at) < RETRY_AFTER);
         self.failed_at.insert(peer, now);
@@ -114,28 +114,34 @@ impl Network {
             return true;
         }
         let failed_at = self.on_demand.failed_at.get(&peer);
-        if failed_at.is_some_and(|at| now.duration_since(*at) < RETRY_AFTER) {
+        let has_just_failed =
+            failed_at.is_some_and(|failed_at| now.duration_since(*failed_at) < RETRY_AFTER);
+        if has_just_failed {
             return false;
         }
 
-        let mut places = self.dialler.places_of(&peer);
+        let mut addresses = self.dialler.addresses_of(&peer);
         if self.discover {
-            places.extend(self.book.places_of(&peer));
+            addresses.extend(self.book.addresses_of(&peer));
         }
-        if places.is_empty() {
+        if addresses.is_empty() {
             return false;
         }
         if !self.make_room_on_demand(waited, now) {
+            // The request waits for room, and this is tried again.
             return true;
         }
 
         // Reusing the listening port fails for a minute after each closed connection.
-        let opts: DialOpts = DialOpts::peer_id(peer).addresses(places).allocate_new_port().build();
+        let opts: DialOpts =
+            DialOpts::peer_id(peer).addresses(addresses).allocate_new_port().build();
         let connection = opts.connection_id();
         self.on_demand.dials.insert(peer, Dial { connection, is_established: false });
-        let Err(error) = self.swarm.dial(opts) else { return true };
-        self.on_dial_failed(connection, &error);
-        false
+        if let Err(error) = self.swarm.dial(opts) {
+            self.on_dial_failed(connection, &error);
+            return false;
+        }
+        true
     }
 
     /// Returns whether another dial may start, and closes a connection for it if necessary.
@@ -143,17 +149,21 @@ impl Network {
     /// On-demand connections may take three fifths of the outbound connections and half of the
     /// pending ones. By default that leaves 40 and 25, about twice the node's own use.
     fn make_room_on_demand(&mut self, waited: Duration, now: Instant) -> bool {
-        let share = |limit: u32| usize::try_from(limit).unwrap_or(usize::MAX).max(1);
+        let at_least_one = |limit: u32| usize::try_from(limit).unwrap_or(usize::MAX).max(1);
+        let pending_max = at_least_one(self.limits.pending / 2);
+        let connections_max = at_least_one(self.limits.outbound / 5 * 3);
+
         let dials = &self.on_demand.dials;
         let pending = dials.values().filter(|dial| !dial.is_established).count();
-        if pending >= share(self.limits.pending / 2) {
+        if pending >= pending_max {
             return false;
         }
-
-        if dials.len() < share(self.limits.outbound / 5 * 3) {
+        if dials.len() < connections_max {
             return true;
         }
-        let Some((idle_for, peer)) = self.unused_on_demand(now).max() else { return false };
+
+        let longest_unused = self.unused_on_demand(now).max();
+        let Some((idle_for, peer)) = longest_unused else { return false };
         let may_evict = idle_for.max(waited) >= EVICT_AFTER;
         if may_evict {
             self.close_on_demand(&peer);
@@ -167,9 +177,8 @@ impl Network {
         self.on_demand.dials.iter().filter_map(move |(peer, dial)| {
             let link = self.links.get(peer)?;
             let used_at = if link.slots.is_sending() { now } else { link.used_at };
-            let is_spare =
-                dial.is_established && !self.outbox.awaits(peer) && !self.dialler.wants(peer);
-            is_spare.then_some((now.duration_since(used_at), *peer))
+            let is_needed = self.outbox.awaits(peer) || self.dialler.is_configured(peer);
+            (dial.is_established && !is_needed).then_some((now.duration_since(used_at), *peer))
         })
     }
 
@@ -184,7 +193,7 @@ impl Network {
     pub(crate) fn close_idle_on_demand(&mut self, now: Instant) {
         let timeout = if self.role.is_leaf() { LEAF_IDLE_TIMEOUT } else { IDLE_TIMEOUT };
         let idle: Vec<(Duration, PeerId)> =
-            self.unused_on_demand(now).filter(|(unused, _)| *unused >= timeout).collect();
+            self.unused_on_demand(now).filter(|(idle_for, _)| *idle_for >= timeout).collect();
         for (_, peer) in idle {
             self.close_on_demand(&peer);
         }
@@ -205,7 +214,7 @@ impl Network {
         let Some(link) = link else { return false };
         link.on_demand = None;
         self.on_demand.dials.remove(&peer);
-        self.book.reached(peer, &link.place, now);
+        self.book.reached(peer, &link.address, now);
         true
     }
 }

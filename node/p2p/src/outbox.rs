@@ -116,10 +116,10 @@ impl Outbox {
     /// Queues a request for [`Network::send_waiting`], or drops it if the queue is full.
     pub(crate) fn push(&mut self, node: &NodeId, request: Outgoing, now: Instant) {
         let Some(peer) = address::peer_of(node) else { return };
-        let is_alike =
+        let has_same_peer_and_lane =
             |entry: &&QueuedRequest| entry.peer == peer && entry.request.lane() == request.lane();
-        let alike = self.waiting.iter().filter(is_alike).count();
-        if alike < WAITING_PER_PEER_MAX && self.waiting.len() < WAITING_MAX {
+        let waiting_in_lane = self.waiting.iter().filter(has_same_peer_and_lane).count();
+        if waiting_in_lane < WAITING_PER_PEER_MAX && self.waiting.len() < WAITING_MAX {
             self.waiting.push_back(QueuedRequest {
                 peer,
                 request,
@@ -159,7 +159,7 @@ impl Outbox {
     pub(crate) fn awaits(&self, peer: &PeerId) -> bool {
         // Pieces are the first lane.
         let next = self.in_flight.range((*peer, Lane::Pieces)..).next();
-        next.is_some_and(|((found, _), _)| found == peer)
+        next.is_some_and(|((next_peer, _), _)| next_peer == peer)
     }
 
     fn has_stream(&self, peer: PeerId, lane: Lane) -> bool {
@@ -180,24 +180,24 @@ impl Network {
     /// Sends the requests that can be sent, dials for the others, and drops those that have
     /// expired. The driver must have handled all events, so that it has greeted every new peer.
     pub(crate) fn send_waiting(&mut self, now: Instant) {
+        // Each request is visited once, and those that must wait return to the back of the queue.
         for _ in 0..self.outbox.waiting.len() {
             let Some(entry) = self.outbox.waiting.pop_front() else { return };
             if entry.request.is_abandoned() {
                 continue;
             }
 
+            let link = self.links.get(&entry.peer);
+            let is_connected = link.is_some();
+            let has_answered_greeting = link.is_some_and(|link| link.greeting.is_none());
+            if has_answered_greeting && self.outbox.has_stream(entry.peer, entry.request.lane()) {
+                self.send(entry);
+                continue;
+            }
+
             let waited = now.duration_since(entry.since);
-            let is_greeted = self.links.get(&entry.peer).map(|link| link.greeting.is_none());
-            let may_wait = match is_greeted {
-                Some(true) if self.outbox.has_stream(entry.peer, entry.request.lane()) => {
-                    self.send(entry);
-                    continue;
-                }
-                Some(true) => waited < REQUEST_TIMEOUT,
-                Some(false) => waited < CONNECT_TIMEOUT,
-                None => waited < CONNECT_TIMEOUT && self.dial_on_demand(entry.peer, waited, now),
-            };
-            if may_wait {
+            let timeout = if has_answered_greeting { REQUEST_TIMEOUT } else { CONNECT_TIMEOUT };
+            if waited < timeout && (is_connected || self.dial_on_demand(entry.peer, waited, now)) {
                 self.outbox.waiting.push_back(entry);
             }
         }

@@ -52,7 +52,7 @@ pub(crate) struct Exchange {
     round_started_at: BTreeMap<PeerId, Instant>,
     served: RequestCounts,
     /// When a round with any peer last started.
-    last: Option<Instant>,
+    last_round_at: Option<Instant>,
     /// Whether there are new records that should spread quickly.
     has_news: bool,
     /// The hub addresses that this hub has announced to its leaves, and when it last did so.
@@ -66,13 +66,18 @@ pub(crate) struct Exchange {
     postponed: BTreeSet<PeerId>,
     /// The issue time of the newest record of this node seen at a peer. The next own record must be
     /// newer.
-    newer_than: Timestamp,
+    own_record_seen_at: Timestamp,
 }
 
 impl Exchange {
     /// Counts a request, and returns whether it is within the peer's rate limit.
-    fn serves(&mut self, peer: PeerId, now: Instant) -> bool {
+    fn admits_request(&mut self, peer: PeerId, now: Instant) -> bool {
         self.served.add(peer, now) <= SERVED_MAX
+    }
+
+    fn has_recent_round(&self, peer: &PeerId, now: Instant) -> bool {
+        let started_at = self.round_started_at.get(peer);
+        started_at.is_some_and(|started_at| now.duration_since(*started_at) < ROUND_INTERVAL_MIN)
     }
 
     /// Forgets a disconnected peer. Its request count is kept, so that reconnecting does not reset
@@ -86,45 +91,58 @@ impl Exchange {
 
 impl Network {
     /// Starts a round with a peer, or postpones it if one was started recently.
-    pub(crate) fn compare_nodes(&mut self, peer: PeerId) {
+    pub(crate) fn compare_node_records(&mut self, peer: PeerId) {
         if !self.discover {
             return;
         }
         let Some(link) = self.links.get(&peer) else { return };
 
         let now = self.now();
-        let started_at = self.exchange.round_started_at.get(&peer);
-        if started_at.is_some_and(|at| now.instant.duration_since(*at) < ROUND_INTERVAL_MIN) {
+        if self.exchange.has_recent_round(&peer, now.instant) {
             self.exchange.postponed.insert(peer);
             return;
         }
         self.exchange.round_started_at.insert(peer, now.instant);
-        self.exchange.last = Some(now.instant);
-        let request = self.book.compare(&link.place, now.wall);
+        self.exchange.last_round_at = Some(now.instant);
+        let request = self.book.compare(&link.address, now.wall);
         self.request_nodes(peer, request, PendingExchange { buckets: Vec::new(), pages: 0 });
     }
 
     /// Starts a round with a random peer if one is due.
-    pub(crate) fn compare_nodes_due(&mut self) {
+    pub(crate) fn compare_node_records_if_due(&mut self) {
         for peer in core::mem::take(&mut self.exchange.postponed) {
-            self.compare_nodes(peer);
+            self.compare_node_records(peer);
         }
         self.announce_hubs_to_leaves();
 
         let now = self.now().instant;
-        let pace = &self.pace;
-        // A leaf that has its hubs needs other addresses only for files, and can wait for them.
-        let is_settled = self.role.is_leaf() && self.links.len() >= HUBS_PER_LEAF;
-        let usual = pace.exchange * if is_settled { 2 } else { 1 };
-        let interval = if self.exchange.has_news { pace.exchange_news } else { usual };
-        let is_due = self.exchange.last.is_none_or(|at| now.duration_since(at) >= interval);
+        let interval = self.round_interval();
+        let is_due = self
+            .exchange
+            .last_round_at
+            .is_none_or(|started_at| now.duration_since(started_at) >= interval);
 
-        let choice = self.rng.below(self.links.len());
-        if is_due && let Some(peer) = self.links.keys().nth(choice).copied() {
+        let random_index = self.rng.below(self.links.len());
+        if is_due && let Some(peer) = self.links.keys().nth(random_index).copied() {
             self.exchange.has_news = false;
-            self.exchange.round_started_at.remove(&peer);
-            self.compare_nodes(peer);
+            self.compare_node_records_now(peer);
         }
+    }
+
+    /// Returns the time between two periodic rounds.
+    fn round_interval(&self) -> Duration {
+        if self.exchange.has_news {
+            return self.pace.exchange_news;
+        }
+        // A leaf that has its hubs needs other addresses only for files, and can wait for them.
+        let is_settled_leaf = self.role.is_leaf() && self.links.len() >= HUBS_PER_LEAF;
+        if is_settled_leaf { self.pace.exchange * 2 } else { self.pace.exchange }
+    }
+
+    /// Starts a round with a peer, however recent the last one was.
+    fn compare_node_records_now(&mut self, peer: PeerId) {
+        self.exchange.round_started_at.remove(&peer);
+        self.compare_node_records(peer);
     }
 
     /// Prompts the leaves to fetch the address of a hub that is new or has moved. This hub may be
@@ -137,10 +155,9 @@ impl Network {
             return;
         }
 
-        let topology = std::sync::Arc::clone(&self.topology.borrow());
-        let hubs = topology.nodes.values().filter(|view| view.is_proven && view.agency.is_some());
-        let hubs: BTreeSet<String> = hubs.filter_map(|view| view.address.clone()).collect();
-        if hubs.is_subset(&self.exchange.announced_hubs) && !self.exchange.has_new_leaf {
+        let hubs = self.proven_hub_addresses();
+        let has_new_hub = !hubs.is_subset(&self.exchange.announced_hubs);
+        if !has_new_hub && !self.exchange.has_new_leaf {
             return;
         }
 
@@ -149,17 +166,21 @@ impl Network {
         self.exchange.announced_at = Some(Instant::now());
         let leaves = self.links.iter().filter(|(_, link)| link.role.is_leaf());
         for peer in leaves.map(|(peer, _)| *peer).collect::<Vec<_>>() {
-            self.exchange.round_started_at.remove(&peer);
-            self.compare_nodes(peer);
+            self.compare_node_records_now(peer);
         }
     }
 
+    fn proven_hub_addresses(&self) -> BTreeSet<String> {
+        let topology = std::sync::Arc::clone(&self.topology.borrow());
+        let proven = topology.nodes.values().filter(|view| view.is_proven && view.agency.is_some());
+        proven.filter_map(|view| view.address.clone()).collect()
+    }
+
     /// Starts a round with every peer, after this node's own record has changed or a leaf has lost a hub.
-    pub(crate) fn compare_nodes_with_all(&mut self) {
+    pub(crate) fn compare_node_records_with_all(&mut self) {
         let peers: Vec<PeerId> = self.links.keys().copied().collect();
         for peer in peers {
-            self.exchange.round_started_at.remove(&peer);
-            self.compare_nodes(peer);
+            self.compare_node_records_now(peer);
         }
     }
 
@@ -192,7 +213,7 @@ impl Network {
             request_response::Event::OutboundFailure { peer, request_id, error, .. } => {
                 self.exchange.pending.remove(&request_id);
                 if let OutboundFailure::Io(error) = error
-                    && let Some(malformed) = codec::blame(&error)
+                    && let Some(malformed) = codec::protocol_violation(&error)
                 {
                     self.misbehaved(&peer, malformed);
                 }
@@ -208,14 +229,14 @@ impl Network {
         channel: request_response::ResponseChannel<NodesResponse>,
     ) {
         let now = self.now();
-        let Some(place) = self.links.get(&peer).map(|link| link.place.clone()) else { return };
-        if !self.exchange.serves(peer, now.instant) {
+        let Some(address) = self.links.get(&peer).map(|link| link.address.clone()) else { return };
+        if !self.exchange.admits_request(peer, now.instant) {
             // Drop the request without a penalty. The peer may retry later.
             tracing::debug!(%peer, "peer exceeded the rate limit for node record requests");
             return;
         }
 
-        let answer = self.book.answer(request, &place, now.wall);
+        let answer = self.book.answer(request, &address, now.wall);
         let differs = matches!(answer, NodesResponse::Buckets(_));
         // This fails if the peer has already disconnected.
         self.swarm.behaviour_mut().peers.send_response(channel, answer).ok();
@@ -223,11 +244,9 @@ impl Network {
         let NodesRequest::Compare { root } = request else { return };
         let is_new_root = self.exchange.roots.insert(peer, *root) != Some(*root);
         // A request with a known root may only be the peer's reaction to our own round.
-        let started_at = self.exchange.round_started_at.get(&peer);
-        let is_echo =
-            !is_new_root && started_at.is_some_and(|at| at.elapsed() < ROUND_INTERVAL_MIN);
+        let is_echo = !is_new_root && self.exchange.has_recent_round(&peer, Instant::now());
         if differs && !is_echo {
-            self.compare_nodes(peer);
+            self.compare_node_records(peer);
         }
     }
 
@@ -238,29 +257,27 @@ impl Network {
         response: NodesResponse,
     ) {
         let now = self.now();
-        let Some(place) = self.links.get(&peer).map(|link| link.place.clone()) else { return };
-        // `pages` is 0 for the comparison of roots, and then counts the pages of records.
-        match (response, pending.pages) {
-            (NodesResponse::Same, 0) => {}
-            (NodesResponse::Buckets(theirs), 0) => {
-                let buckets = self.book.differing(&theirs, &place, now.wall);
+        let Some(address) = self.links.get(&peer).map(|link| link.address.clone()) else { return };
+        // A round compares roots first, and then requests pages of records.
+        let expects_records = pending.pages > 0;
+        match response {
+            NodesResponse::Same if !expects_records => {}
+            NodesResponse::Buckets(their_digests) if !expects_records => {
+                let buckets = self.book.differing(&their_digests, &address, now.wall);
                 if !buckets.is_empty() {
                     let request = self.book.request_newer(buckets.clone());
                     self.request_nodes(peer, request, PendingExchange { buckets, pages: 1 });
                 }
             }
-            (NodesResponse::Records { records, more }, 1..) => {
-                let learnt = self.learn_nodes(peer, records);
-                if learnt && more && pending.pages < PAGES_MAX {
+            NodesResponse::Records { records, more } if expects_records => {
+                let has_learnt = self.learn_nodes(peer, records);
+                if has_learnt && more && pending.pages < PAGES_MAX {
                     let request = self.book.request_newer(pending.buckets.clone());
                     let next = PendingExchange { pages: pending.pages + 1, ..pending };
                     self.request_nodes(peer, request, next);
                 }
             }
-            (
-                NodesResponse::Same | NodesResponse::Buckets(_) | NodesResponse::Records { .. },
-                _,
-            ) => {
+            NodesResponse::Same | NodesResponse::Buckets(_) | NodesResponse::Records { .. } => {
                 let problem = "the response does not match the request for node records".to_owned();
                 self.misbehaved(&peer, &Malformed::Message(problem));
             }
@@ -275,32 +292,44 @@ impl Network {
         let mut has_learnt = false;
         for bytes in records {
             let Ok(record) = NodeRecord::decode(bytes) else { continue };
-            let has_become_leaf = record.addresses().is_empty()
-                && address::peer_of(&record.node())
-                    .is_some_and(|peer| !self.book.places_of(&peer).is_empty());
-            let keep = |peer: &PeerId| self.links.contains_key(peer) || self.dialler.wants(peer);
-            match self.book.learn(record, (sender, &link.place), keep, now) {
+            let has_become_leaf = self.gives_up_addresses(&record);
+            let is_protected =
+                |peer: &PeerId| self.links.contains_key(peer) || self.dialler.is_configured(peer);
+            match self.book.learn(record, (sender, &link.address), is_protected, now) {
                 LearnOutcome::News => {
                     self.exchange.has_news = true;
                     self.exchange.has_new_leaf |= has_become_leaf;
                     has_learnt = true;
                 }
                 LearnOutcome::Renewed => has_learnt = true,
-                LearnOutcome::Ours(at) => {
-                    self.exchange.newer_than = self.exchange.newer_than.max(at);
+                LearnOutcome::Ours(issued_at) => {
+                    self.exchange.own_record_seen_at =
+                        self.exchange.own_record_seen_at.max(issued_at);
                 }
                 LearnOutcome::Nothing => {}
             }
         }
 
-        let with_known_role =
-            self.links.iter().filter(|(_, link)| link.role.is_old || link.role.report.is_some());
-        for (peer, link) in with_known_role {
-            // A report can arrive before the record that creates its entry.
-            self.book.note_role(peer, link.role.report.as_ref());
-        }
+        self.copy_roles_to_book();
         self.dial_from_book();
         has_learnt
+    }
+
+    /// Returns whether a record has no addresses, although the book has some for its node.
+    fn gives_up_addresses(&self, record: &NodeRecord) -> bool {
+        record.addresses().is_empty()
+            && address::peer_of(&record.node())
+                .is_some_and(|peer| !self.book.addresses_of(&peer).is_empty())
+    }
+
+    /// Copies the peers' roles to the book. A report can arrive before the record that creates its entry.
+    fn copy_roles_to_book(&mut self) {
+        for (peer, link) in &self.links {
+            let is_role_known = link.role.is_old || link.role.report.is_some();
+            if is_role_known {
+                self.book.note_role(peer, link.role.report.as_ref());
+            }
+        }
     }
 
     /// Signs a new record for this node if a renewal is due or its addresses have changed. Returns
@@ -313,17 +342,18 @@ impl Network {
         let current = self.book.own_record();
         let has_moved = current.is_none_or(|current| current.addresses() != addresses);
         let is_renewal_due = current.is_none_or(|current| {
-            now.since(current.issued_at()) >= NODE_RECORD_RENEWED
-                || current.issued_at() <= self.exchange.newer_than
+            let is_old = now.since(current.issued_at()) >= NODE_RECORD_RENEWED;
+            let is_outranked_at_peer = current.issued_at() <= self.exchange.own_record_seen_at;
+            is_old || is_outranked_at_peer
         });
         if !has_moved && !is_renewal_due {
             return false;
         }
 
         // The new record must be later than all earlier ones, even if the clock has gone back.
-        let latest = current.map(NodeRecord::issued_at).max(Some(self.exchange.newer_than));
-        let after = latest.unwrap_or_default().after(Duration::from_millis(1));
-        let issued_at = now.max(after);
+        let last_issued_at =
+            current.map_or_default(NodeRecord::issued_at).max(self.exchange.own_record_seen_at);
+        let issued_at = now.max(last_issued_at.after(Duration::from_millis(1)));
         let statement = NodeStatement {
             agency: self.agency,
             addresses,
@@ -350,16 +380,16 @@ mod tests {
         let peer = PeerId::random();
         let now = Instant::now();
         for _ in 0..SERVED_MAX {
-            assert!(exchange.serves(peer, now));
+            assert!(exchange.admits_request(peer, now));
         }
-        assert!(!exchange.serves(peer, now));
+        assert!(!exchange.admits_request(peer, now));
 
         // The peer disconnects.
         exchange.forget(&peer, now);
 
-        assert!(!exchange.serves(peer, now));
-        assert!(exchange.serves(PeerId::random(), now), "other peers are unaffected");
-        assert!(exchange.serves(peer, now + RATE_WINDOW));
+        assert!(!exchange.admits_request(peer, now));
+        assert!(exchange.admits_request(PeerId::random(), now), "other peers are unaffected");
+        assert!(exchange.admits_request(peer, now + RATE_WINDOW));
     }
 
     #[test]
@@ -367,8 +397,8 @@ mod tests {
         let mut exchange = Exchange::default();
         let peer = PeerId::random();
         let now = Instant::now();
-        exchange.serves(PeerId::random(), now);
-        exchange.serves(peer, now + RATE_WINDOW);
+        exchange.admits_request(PeerId::random(), now);
+        exchange.admits_request(peer, now + RATE_WINDOW);
 
         exchange.forget(&peer, now + 3 * RATE_WINDOW);
 

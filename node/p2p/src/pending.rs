@@ -47,7 +47,7 @@ pub(crate) struct PendingAnnouncement {
 /// The announcements that await validation.
 #[derive(Debug, Default)]
 pub(crate) struct Announcements {
-    token_last: u64,
+    last_token: u64,
     waiting: BTreeMap<u64, PendingAnnouncement>,
     by_peer: BTreeMap<PeerId, VecDeque<u64>>,
 }
@@ -58,23 +58,30 @@ impl Announcements {
     /// report that one as ignored, not rejected.
     pub(crate) fn push(
         &mut self,
-        waiting: PendingAnnouncement,
+        announcement: PendingAnnouncement,
     ) -> (u64, Option<PendingAnnouncement>) {
-        self.token_last += 1;
-        let peer = waiting.from;
-        self.waiting.insert(self.token_last, waiting);
-        let tokens = self.by_peer.entry(peer).or_default();
-        tokens.push_back(self.token_last);
+        self.last_token += 1;
+        let token = self.last_token;
+        let peer = announcement.from;
+        self.waiting.insert(token, announcement);
+        self.by_peer.entry(peer).or_default().push_back(token);
 
-        let crowding = if tokens.len() > ANNOUNCEMENTS_PER_PEER_MAX {
-            Some(peer)
-        } else if self.waiting.len() > ANNOUNCEMENTS_MAX {
-            self.by_peer.iter().max_by_key(|(_, tokens)| tokens.len()).map(|(peer, _)| *peer)
-        } else {
-            None
-        };
-        let oldest = crowding.and_then(|peer| self.by_peer.get(&peer)?.front().copied());
-        (self.token_last, oldest.and_then(|token| self.take(token)))
+        let evicted = self.token_to_evict(&peer).and_then(|oldest| self.take(oldest));
+        (token, evicted)
+    }
+
+    /// Returns the oldest token of `sender` if that has exceeded its limit, or of the peer with the
+    /// most if the table has.
+    fn token_to_evict(&self, sender: &PeerId) -> Option<u64> {
+        let sender_tokens = self.by_peer.get(sender)?;
+        if sender_tokens.len() > ANNOUNCEMENTS_PER_PEER_MAX {
+            return sender_tokens.front().copied();
+        }
+        if self.waiting.len() > ANNOUNCEMENTS_MAX {
+            let longest_queue = self.by_peer.values().max_by_key(|tokens| tokens.len())?;
+            return longest_queue.front().copied();
+        }
+        None
     }
 
     /// Removes and returns the announcement with this token.
@@ -122,7 +129,7 @@ struct PendingRequest<I, C> {
 /// A request for a page reaches the driver only while the pages in flight are within their limits.
 #[derive(Debug)]
 pub(crate) struct PendingRequests<I = InboundRequestId, C = ResponseChannel<Response>> {
-    token_last: u64,
+    last_token: u64,
     waiting: BTreeMap<u64, PendingRequest<I, C>>,
     held: VecDeque<(PendingRequest<I, C>, Request)>,
     /// The pages that are being built or sent.
@@ -133,7 +140,7 @@ impl<I, C> Default for PendingRequests<I, C> {
     fn default() -> Self {
         let waiting = BTreeMap::new();
         let held = VecDeque::new();
-        Self { token_last: 0, waiting, held, pages: HashMap::new() }
+        Self { last_token: 0, waiting, held, pages: HashMap::new() }
     }
 }
 
@@ -146,25 +153,25 @@ impl<I: Copy + Eq + Hash, C> PendingRequests<I, C> {
         request: Request,
         channel: C,
     ) -> PushOutcome {
-        let waiting = self.waiting.values();
-        let from_peer = waiting.filter(|question| question.peer == peer).count()
-            + self.held.iter().filter(|(question, _)| question.peer == peer).count();
+        let held = self.held.iter().map(|(pending, _)| pending);
+        let from_peer =
+            self.waiting.values().chain(held).filter(|pending| pending.peer == peer).count();
         let total = self.waiting.len() + self.held.len();
         if from_peer >= QUESTIONS_PER_PEER_MAX || total >= QUESTIONS_MAX {
             return PushOutcome::Dropped;
         }
 
-        let question = PendingRequest { id, peer, channel };
+        let pending = PendingRequest { id, peer, channel };
         // Requests whose response may be a full page have a further limit, and wait for room.
         if !is_for_page(&request) {
-            return PushOutcome::Ask(self.wait(question), request);
+            return PushOutcome::Ask(self.issue_token(pending), request);
         }
         if !self.has_room_for_page(&peer) {
-            self.held.push_back((question, request));
+            self.held.push_back((pending, request));
             return PushOutcome::Held;
         }
         self.pages.insert(id, peer);
-        PushOutcome::Ask(self.wait(question), request)
+        PushOutcome::Ask(self.issue_token(pending), request)
     }
 
     /// Removes a request and returns its response channel.
@@ -182,17 +189,17 @@ impl<I: Copy + Eq + Hash, C> PendingRequests<I, C> {
     /// Releases the next held request for which there is room.
     pub(crate) fn next_held(&mut self) -> Option<ReleasedRequest> {
         let index =
-            self.held.iter().position(|(question, _)| self.has_room_for_page(&question.peer))?;
-        let (question, request) = self.held.remove(index)?;
-        let peer = question.peer;
-        self.pages.insert(question.id, peer);
-        Some(ReleasedRequest { peer, token: self.wait(question), request })
+            self.held.iter().position(|(pending, _)| self.has_room_for_page(&pending.peer))?;
+        let (pending, request) = self.held.remove(index)?;
+        let peer = pending.peer;
+        self.pages.insert(pending.id, peer);
+        Some(ReleasedRequest { peer, token: self.issue_token(pending), request })
     }
 
-    fn wait(&mut self, question: PendingRequest<I, C>) -> u64 {
-        self.token_last += 1;
-        self.waiting.insert(self.token_last, question);
-        self.token_last
+    fn issue_token(&mut self, question: PendingRequest<I, C>) -> u64 {
+        self.last_token += 1;
+        self.waiting.insert(self.last_token, question);
+        self.last_token
     }
 
     fn has_room_for_page(&self, peer: &PeerId) -> bool {
@@ -222,7 +229,7 @@ impl BlockList {
         if !self.0.contains(&peer) {
             self.0.push_back(peer);
         }
-        (self.0.len() > BLOCKED_MAX).then(|| self.0.pop_front()).flatten()
+        if self.0.len() > BLOCKED_MAX { self.0.pop_front() } else { None }
     }
 }
 

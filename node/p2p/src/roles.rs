@@ -33,7 +33,7 @@ const MESSAGES_MAX: u32 = 30;
 const MACHINE_IDS: [&str; 2] = ["/proc/sys/kernel/random/boot_id", "/etc/machine-id"];
 
 /// Returns the first of these files that has a content.
-fn first_id(paths: &[impl AsRef<std::path::Path>]) -> Option<Vec<u8>> {
+fn read_first_id(paths: &[impl AsRef<std::path::Path>]) -> Option<Vec<u8>> {
     paths.iter().filter_map(|path| std::fs::read(path).ok()).find(|id| !id.trim_ascii().is_empty())
 }
 
@@ -45,7 +45,7 @@ pub(crate) struct OwnRole {
     pub(crate) council: Option<Arc<Federation>>,
     file: Option<PathBuf>,
     /// A hash of one of the [`MACHINE_IDS`].
-    boot: Option<blake3::Hash>,
+    machine_id_hash: Option<blake3::Hash>,
     served: RequestCounts,
 }
 
@@ -62,9 +62,10 @@ impl PeerRole {
     /// Takes a new message. Each has its own stream and may be overtaken, so a value that is known
     /// never becomes unknown again.
     fn update(&mut self, mut report: Option<RoleMessage>) {
-        if let Some((new, held)) = report.as_mut().zip(self.report.as_ref()) {
-            new.is_hub = new.is_hub.or(held.is_hub);
-            new.has_reached = new.has_reached.or(held.has_reached);
+        // Messages may overtake each other, so a value that is known stays known.
+        if let (Some(new), Some(previous)) = (&mut report, &self.report) {
+            new.is_hub = new.is_hub.or(previous.is_hub);
+            new.has_reached = new.has_reached.or(previous.has_reached);
         }
         self.is_old = report.is_none();
         self.report = report;
@@ -77,15 +78,17 @@ impl PeerRole {
 
 impl OwnRole {
     pub(crate) fn open(config: &NetworkConfig, knows_others: bool) -> Self {
-        let file = config.book.as_ref().map(|book| book.with_file_name(LEAF_FILE));
-        let was_leaf = knows_others && file.as_ref().is_some_and(|file| file.exists());
-        let boot = first_id(&MACHINE_IDS);
+        let leaf_file = config.book.as_ref().map(|book| book.with_file_name(LEAF_FILE));
+        let was_leaf =
+            knows_others && leaf_file.as_ref().is_some_and(|leaf_file| leaf_file.exists());
+        let machine_id = read_first_id(&MACHINE_IDS);
         Self {
             is_hub: was_leaf.then_some(false),
             is_declined: false,
             council: None,
-            file,
-            boot: boot.map(|id| blake3::keyed_hash(config.federation.as_bytes(), &id)),
+            file: leaf_file,
+            machine_id_hash: machine_id
+                .map(|id| blake3::keyed_hash(config.federation.as_bytes(), &id)),
             served: RequestCounts::default(),
         }
     }
@@ -99,7 +102,7 @@ impl OwnRole {
     }
 
     pub(crate) fn machine(&self) -> Option<u64> {
-        self.boot?.as_bytes().first_chunk().copied().map(u64::from_be_bytes)
+        self.machine_id_hash?.as_bytes().first_chunk().copied().map(u64::from_be_bytes)
     }
 }
 
@@ -129,8 +132,8 @@ impl Network {
     fn role_message(&self, peer: &PeerId) -> Option<RoleMessage> {
         let link = self.links.get(peer).filter(|link| !link.role.is_old)?;
         // Loopback and private addresses are sent only to peers within that scope.
-        let is_shared = |place: &_| {
-            !self.role.is_declined && address::reach(place) >= address::reach(&link.place)
+        let is_shared = |address: &_| {
+            !self.role.is_declined && address::reach(address) >= address::reach(&link.address)
         };
         Some(RoleMessage {
             is_hub: self.role.is_hub,
@@ -158,16 +161,16 @@ impl Network {
                 if self.role.served.add(peer, self.now().instant) > MESSAGES_MAX {
                     return;
                 }
-                if let Some(own) = self.role_message(&peer) {
+                if let Some(response) = self.role_message(&peer) {
                     // This fails if the peer has already disconnected.
-                    self.swarm.behaviour_mut().roles.send_response(channel, own).ok();
+                    self.swarm.behaviour_mut().roles.send_response(channel, response).ok();
                 }
                 (peer, Some(request))
             }
             Event::Message { peer, message: Message::Response { response, .. }, .. } => {
                 // Every change comes in a request, which may have overtaken this response.
-                let held = self.links.get(&peer).and_then(|link| link.role.report.clone());
-                (peer, held.or(Some(response)))
+                let known_report = self.links.get(&peer).and_then(|link| link.role.report.clone());
+                (peer, known_report.or(Some(response)))
             }
             Event::OutboundFailure {
                 peer, error: OutboundFailure::UnsupportedProtocols, ..
@@ -184,8 +187,8 @@ impl Network {
     /// Returns how far away a peer is. One that uses this machine's own public address is local.
     fn distance(&self, link: &Link) -> Reach {
         let is_local =
-            self.swarm.listeners().any(|own| own.iter().next() == link.place.iter().next());
-        if is_local { Reach::Machine } else { address::reach(&link.place) }
+            self.swarm.listeners().any(|own| own.iter().next() == link.address.iter().next());
+        if is_local { Reach::Machine } else { address::reach(&link.address) }
     }
 
     /// Updates this node's role from its connections.
@@ -195,30 +198,41 @@ impl Network {
             return;
         }
 
-        let outbound = self.links.values().filter(|link| link.outbound);
-        let horizon = outbound.map(|link| self.distance(link)).max().unwrap_or(Reach::Machine);
-        let far = self.links.values().filter(|link| self.distance(link) >= horizon);
-        let evidence = far.filter_map(|link| match &link.role.report {
-            _ if !link.outbound => Some(true),
-            Some(report) => report.has_reached,
-            None => None,
-        });
-
-        let Some(is_hub) = evidence.max() else { return };
-        if self.role.is_hub.replace(is_hub) == Some(is_hub) {
+        let Some(is_hub) = self.is_reachable_from_afar() else { return };
+        let previous_role = self.role.is_hub.replace(is_hub);
+        if previous_role == Some(is_hub) {
             return;
         }
 
         tracing::info!(role = if is_hub { "hub" } else { "leaf" }, "this node's role has changed");
-        if let Some(file) = &self.role.file {
+        if let Some(leaf_file) = &self.role.file {
             // Without the file, the next start observes the role again.
-            let saved = if is_hub { std::fs::remove_file(file) } else { std::fs::write(file, "") };
+            let saved = if is_hub {
+                std::fs::remove_file(leaf_file)
+            } else {
+                std::fs::write(leaf_file, "")
+            };
             saved.ok();
         }
 
         self.dialler.is_bootstrapped = false;
         self.known_nodes.invalidate();
         self.send_role_to_all();
+    }
+
+    /// Returns whether any peer that is as far away as those we dial has reached this node, or `None`
+    /// if none has tried.
+    fn is_reachable_from_afar(&self) -> Option<bool> {
+        let outbound = self.links.values().filter(|link| link.outbound);
+        let farthest_dialled =
+            outbound.map(|link| self.distance(link)).max().unwrap_or(Reach::Machine);
+        let has_reached_us = |link: &Link| {
+            if link.outbound { link.role.report.as_ref()?.has_reached } else { Some(true) }
+        };
+
+        // Neighbours behind the same firewall prove nothing. One success outweighs all failures.
+        let far_links = self.links.values().filter(|link| self.distance(link) >= farthest_dialled);
+        far_links.filter_map(has_reached_us).max()
     }
 }
 
@@ -247,8 +261,8 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let paths = ["hidden", "empty", "machine-id"].map(|name| folder.path().join(name));
         std::fs::write(&paths[1], "\n").unwrap();
-        assert_eq!(first_id(&paths), None);
+        assert_eq!(read_first_id(&paths), None);
         std::fs::write(&paths[2], "1f").unwrap();
-        assert_eq!(first_id(&paths).unwrap(), b"1f");
+        assert_eq!(read_first_id(&paths).unwrap(), b"1f");
     }
 }

@@ -237,15 +237,21 @@ impl Network {
             let Some(link) = self.links.get(&peer) else { continue };
             let node = link.node;
             let is_reader = may_read(&link.node);
-            // The node of a former member never answers the greeting. It only hands over bundles.
-            let is_open_to_all = matches!(&request, Incoming::Removals(_, message, _)
-                if message.bundle.is_some() || link.greeting.is_none());
+            let awaits_membership_proof = link.greeting.is_some();
+            // Anybody may hand over removals. A former member's node never answers the greeting, so its
+            // bundles do not wait for that.
+            let is_open_to_all = match &request {
+                Incoming::Removals(_, message, _) => {
+                    message.bundle.is_some() || !awaits_membership_proof
+                }
+                Incoming::Piece(..) | Incoming::Replicas(..) | Incoming::Inquiry(..) => false,
+            };
 
             if is_reader || is_open_to_all {
                 let slots = link.slots.clone();
                 self.mark_used(&peer);
                 self.accept(node, is_reader, slots, request);
-            } else if link.greeting.is_some() {
+            } else if awaits_membership_proof {
                 if self.serving.waiting.len() < HELD_MAX {
                     self.serving.waiting.push((peer, request));
                 }

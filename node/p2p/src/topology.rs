@@ -11,7 +11,7 @@ use libp2p::{Multiaddr, PeerId};
 use tokio::sync::watch;
 
 use crate::address_book::BookEntry;
-use crate::{Network, address};
+use crate::{Link, Network, address};
 
 /// The roles of all known nodes.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -45,10 +45,11 @@ pub struct NodeView {
 
 impl Topology {
     /// Returns whether an address ends with the id of a node that has signed its current addresses.
-    pub fn knows(&self, address: &str) -> bool {
-        let peer = address.parse().ok().and_then(|place| address::split(place).1);
-        let view = peer.and_then(|peer| self.nodes.get(&address::node_of(&peer)?));
-        view.is_some_and(|view| view.agency.is_some())
+    pub fn knows(&self, text: &str) -> bool {
+        let Ok(address) = text.parse() else { return false };
+        let (_, peer) = address::split(address);
+        let Some(node) = peer.as_ref().and_then(address::node_of) else { return false };
+        self.nodes.get(&node).is_some_and(|view| view.agency.is_some())
     }
 
     /// Returns an identifier of a node's host, or `None` if others cannot dial the node.
@@ -60,17 +61,39 @@ impl Topology {
 
 /// Returns the view of a node with these addresses. Nodes share a host if they share an IP address,
 /// or if they have host names and report the same machine.
-fn located(peer: PeerId, places: &[Multiaddr], machine: Option<u64>) -> NodeView {
-    // A WebSocket address passes more proxies.
-    let best = places.iter().max_by_key(|place| {
-        (address::reach(place), address::is_web(place), core::cmp::Reverse(place.to_vec()))
-    });
-    let host = best.and_then(|place| place.iter().next()).map(|host| match (host, machine) {
-        (Protocol::Dns(_) | Protocol::Dns4(_) | Protocol::Dns6(_), Some(id)) => format!("{id:x}"),
-        (host, _) => host.to_string(),
-    });
-    let address = best.map(|place| format!("{place}/p2p/{peer}"));
-    NodeView { host, address, ..NodeView::default() }
+fn view_at(peer: PeerId, addresses: &[Multiaddr], machine: Option<u64>) -> NodeView {
+    let Some(best) = addresses.iter().max_by_key(|address| preference(address)) else {
+        return NodeView::default();
+    };
+    let address = Some(format!("{best}/p2p/{peer}"));
+    NodeView { host: host_id(best, machine), address, ..NodeView::default() }
+}
+
+/// Ranks an address by its scope, and then prefers WebSocket, which passes more proxies. Its bytes
+/// break ties.
+fn preference(address: &Multiaddr) -> impl Ord + use<> {
+    (address::reach(address), address::is_websocket(address), core::cmp::Reverse(address.to_vec()))
+}
+
+fn host_id(address: &Multiaddr, machine: Option<u64>) -> Option<String> {
+    let host = address.iter().next()?;
+    let is_name = matches!(host, Protocol::Dns(_) | Protocol::Dns4(_) | Protocol::Dns6(_));
+    match machine {
+        Some(id) if is_name => Some(format!("{id:x}")),
+        _ => Some(host.to_string()),
+    }
+}
+
+fn are_hubs_on_one_loopback_host(nodes: &BTreeMap<NodeId, NodeView>) -> bool {
+    let mut first_host = None;
+    for view in nodes.values() {
+        let (Some(address), Some(host)) = (&view.address, &view.host) else { continue };
+        let is_same_host = *first_host.get_or_insert(host) == host;
+        if !is_same_host || !address::stays_on_this_machine(address) {
+            return false;
+        }
+    }
+    true
 }
 
 /// Returns the URL of the web server that a secure WebSocket address leads to.
@@ -99,20 +122,8 @@ impl Network {
         let is_dialled = link.is_some_and(|link| link.outbound);
         let has_reached = if is_dialled { Some(true) } else { self.dial_backs.has_reached(peer) };
 
-        let mut view = NodeView::default();
-        if has_reached != Some(false) && !link.is_some_and(|link| link.role.is_leaf()) {
-            let mut places = entry.current_addresses();
-            let report = link.and_then(|link| link.role.report.as_ref());
-            places.extend(report.iter().flat_map(|report| address::read(&report.addresses)));
-            places.retain(|place| {
-                let (_, named_peer) = address::split(place.clone());
-                address::has_form(place, self.transport) && named_peer.is_none()
-            });
-            view = located(*peer, &places, entry.machine);
-            if view.host.is_none() && link.is_some() && !self.discover {
-                view.host = Some(peer.to_string());
-            }
-        }
+        let is_leaf = has_reached == Some(false) || link.is_some_and(|link| link.role.is_leaf());
+        let view = if is_leaf { NodeView::default() } else { self.hub_view(peer, entry, link) };
 
         NodeView {
             agency: entry.agency(),
@@ -123,28 +134,58 @@ impl Network {
         }
     }
 
-    pub(crate) fn publish_topology(&self) {
-        let unknown = BookEntry::default();
-        let mut entries: BTreeMap<_, _> = self.links.keys().map(|peer| (peer, &unknown)).collect();
-        entries.extend(self.book.nodes());
-        let view = |(peer, entry)| Some((address::node_of(peer)?, self.view_of(peer, entry)));
-        let mut nodes: BTreeMap<NodeId, NodeView> = entries.into_iter().filter_map(view).collect();
+    /// Returns the host and the address of a node that may be a hub.
+    fn hub_view(&self, peer: &PeerId, entry: &BookEntry, link: Option<&Link>) -> NodeView {
+        let mut addresses = entry.current_addresses();
+        if let Some(report) = link.and_then(|link| link.role.report.as_ref()) {
+            addresses.extend(address::parse_all(&report.addresses));
+        }
+        addresses.retain(|address| {
+            let (_, named_peer) = address::split(address.clone());
+            address::is_supported(address, self.transport) && named_peer.is_none()
+        });
 
-        let places = self.book.own_record().map(|own| address::read(own.addresses()));
-        let mut own =
-            located(*self.swarm.local_peer_id(), &places.unwrap_or_default(), self.role.machine());
-        own.host = if self.role.is_leaf() { None } else { own.host.or(Some(self.own.to_string())) };
-        nodes.insert(self.own, NodeView { agency: self.agency, ..own });
+        let mut view = view_at(*peer, &addresses, entry.machine);
+        // Without `discover`, a connected peer may have no known address, and counts as its own host.
+        if view.host.is_none() && link.is_some() && !self.discover {
+            view.host = Some(peer.to_string());
+        }
+        view
+    }
+
+    /// Returns the views of the nodes that are in the address book or connected.
+    fn peer_views(&self) -> BTreeMap<NodeId, NodeView> {
+        let blank_entry = BookEntry::default();
+        let mut entries: BTreeMap<_, _> =
+            self.links.keys().map(|peer| (peer, &blank_entry)).collect();
+        entries.extend(self.book.nodes());
+
+        let mut views = BTreeMap::new();
+        for (peer, entry) in entries {
+            if let Some(node) = address::node_of(peer) {
+                views.insert(node, self.view_of(peer, entry));
+            }
+        }
+        views
+    }
+
+    fn own_view(&self) -> NodeView {
+        let addresses =
+            self.book.own_record().map_or_default(|record| address::parse_all(record.addresses()));
+        let view = view_at(*self.swarm.local_peer_id(), &addresses, self.role.machine());
+        let host =
+            if self.role.is_leaf() { None } else { view.host.or(Some(self.own.to_string())) };
+        NodeView { agency: self.agency, host, ..view }
+    }
+
+    pub(crate) fn publish_topology(&self) {
+        let mut nodes = self.peer_views();
+        nodes.insert(self.own, self.own_view());
 
         // A federation on one loopback address is a trial, whose nodes stand for separate hosts.
-        let hubs =
-            || nodes.values().filter_map(|view| view.address.as_deref().zip(view.host.as_ref()));
-        let first = hubs().next().map(|(_, host)| host);
-        let is_trial = hubs()
-            .all(|(place, host)| address::stays_on_this_machine(place) && Some(host) == first);
-        if is_trial {
-            for (node, view) in &mut nodes {
-                view.host = view.host.as_ref().map(|_| node.to_string());
+        if are_hubs_on_one_loopback_host(&nodes) {
+            for (node, view) in nodes.iter_mut().filter(|(_, view)| view.host.is_some()) {
+                view.host = Some(node.to_string());
             }
         }
 

@@ -40,13 +40,14 @@ pub(crate) fn swarm(
     behaviour: Behaviour,
     traffic: &Traffic,
 ) -> Result<(Swarm<Behaviour>, mpsc::Sender<Call>), NetworkError> {
-    let (caller, calls) = ws_inbound::channel();
-    let called = secured(InboundWsTransport::by(calls), key, traffic)?;
-    let transport = either(dialling(config.transport, policy, key, traffic)?, called);
+    let (inbound_sender, inbound_receiver) = ws_inbound::channel();
+    let inbound_websocket = secured(InboundWsTransport::by(inbound_receiver), key, traffic)?;
+    let transport =
+        try_in_order(dialling(config.transport, policy, key, traffic)?, inbound_websocket);
     let pending_max = usize::try_from(config.limits.pending).unwrap_or(usize::MAX);
     let transport = Handshakes::bounded(transport, pending_max).boxed();
     let config = swarm::Config::with_tokio_executor().with_idle_connection_timeout(IDLE_TIMEOUT);
-    Ok((Swarm::new(transport, behaviour, key.public().to_peer_id(), config), caller))
+    Ok((Swarm::new(transport, behaviour, key.public().to_peer_id(), config), inbound_sender))
 }
 
 pub(crate) type Connections = Boxed<(PeerId, StreamMuxerBox)>;
@@ -65,14 +66,14 @@ pub(crate) fn dialling(
     if let Some(proxy) = &policy.proxy {
         // The tunnel takes every dial, and leaves listening to the other transport.
         let tunnel = Tunnel::as_fallback(proxy).map(|socket, _| BufferedSocket::new(socket));
-        tcp = either(secured(tunnel, key, traffic)?, tcp);
+        tcp = try_in_order(secured(tunnel, key, traffic)?, tcp);
     }
     // WebSocket comes first, because plain TCP would also accept its addresses.
-    Ok(either(over_websocket(policy, key, traffic)?, tcp))
+    Ok(try_in_order(over_websocket(policy, key, traffic)?, tcp))
 }
 
 /// Combines two transports, of which `one` is tried first.
-fn either(one: Connections, other: Connections) -> Connections {
+fn try_in_order(one: Connections, other: Connections) -> Connections {
     one.or_transport(other).map(|output, _| output.into_inner()).boxed()
 }
 

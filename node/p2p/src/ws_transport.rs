@@ -32,7 +32,7 @@ impl InboundWsTransport {
 }
 
 /// Returns the multiaddr for an inbound peer, whose port is unknown.
-fn place(ip: IpAddr) -> Multiaddr {
+fn websocket_address(ip: IpAddr) -> Multiaddr {
     Multiaddr::from(ip).with(Protocol::Ws("/".into()))
 }
 
@@ -70,8 +70,8 @@ impl Transport for InboundWsTransport {
             Poll::Ready(Some(Call { from, stream })) => Poll::Ready(TransportEvent::Incoming {
                 listener_id: self.listener,
                 upgrade: ready(Ok(stream.compat())),
-                local_addr: place(Ipv4Addr::UNSPECIFIED.into()),
-                send_back_addr: place(from.unwrap_or(Ipv4Addr::UNSPECIFIED.into())),
+                local_addr: websocket_address(Ipv4Addr::UNSPECIFIED.into()),
+                send_back_addr: websocket_address(from.unwrap_or(Ipv4Addr::UNSPECIFIED.into())),
             }),
             // A closed channel means that the HTTP server has stopped.
             Poll::Ready(None) | Poll::Pending => Poll::Pending,

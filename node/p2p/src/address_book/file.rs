@@ -17,9 +17,10 @@ use dela_protocol::id::{FederationId, NodeId};
 use dela_protocol::limits::{NODE_RECORD_BYTES_MAX, NODES_MAX};
 use dela_protocol::node_record::NodeRecord;
 use dela_protocol::time::Timestamp;
+use libp2p::PeerId;
 use serde::{Deserialize, Serialize};
 
-use super::{AddressBook, BookEntry, PLACES_MAX, address};
+use super::{AddressBook, BookEntry, OBSERVED_MAX, address};
 
 const BOOK: StateFile<Vec<SavedNode>> = StateFile::declared(ADDRESS_BOOK).limited_to(BYTES_MAX);
 
@@ -49,51 +50,67 @@ struct SavedNode {
     failures: u32,
 }
 
+impl SavedNode {
+    fn new(peer: &PeerId, entry: &BookEntry) -> Option<Self> {
+        Some(Self {
+            node: address::node_of(peer)?,
+            record: entry.record().map_or_default(|record| HEXLOWER.encode(record.bytes())),
+            places: entry.observed.iter().map(ToString::to_string).collect(),
+            reached_at: entry.reached_at,
+            failed_at: entry.failed_at,
+            failures: entry.failures,
+        })
+    }
+
+    /// Returns the record, if the node has signed it for this federation.
+    fn verified_record(&self, federation: &FederationId) -> Option<NodeRecord> {
+        let bytes = HEXLOWER.decode(self.record.as_bytes()).unwrap_or_default();
+        let record = NodeRecord::decode(bytes).ok()?;
+        (record.node() == self.node && record.verify(federation).is_ok()).then_some(record)
+    }
+}
+
 /// Returns the number of nodes in the file, or 0 if it is missing.
 pub(crate) fn count(path: &Path) -> Result<usize, FileError> {
     Ok(read(path)?.len())
 }
 
 fn read(path: &Path) -> Result<Vec<SavedNode>, FileError> {
-    let lines = match BOOK.peek(path) {
+    let nodes = match BOOK.peek(path) {
         Err(StateFileError::System(error)) if error.kind() == io::ErrorKind::NotFound => Vec::new(),
-        read => read?,
+        result => result?,
     };
-    if lines.len() > NODES_MAX {
+    if nodes.len() > NODES_MAX {
         return Err(FileError::TooMany);
     }
-    Ok(lines)
+    Ok(nodes)
 }
 
 impl AddressBook {
     /// Loads the file at `path`. Expired and failing entries are loaded too, because a node that
     /// has been offline for long has no better ones.
     pub(crate) fn load(&mut self, path: &Path, federation: &FederationId) -> Result<(), FileError> {
-        for line in read(path)? {
-            let Some(peer) = address::peer_of(&line.node) else { continue };
+        for saved in read(path)? {
+            let Some(peer) = address::peer_of(&saved.node) else { continue };
             if peer == self.own {
                 continue;
             }
 
-            // An entry with an invalid record is still loaded, without the record.
-            let bytes = HEXLOWER.decode(line.record.as_bytes()).unwrap_or_default();
-            let record = NodeRecord::decode(bytes)
-                .ok()
-                .filter(|record| record.node() == line.node && record.verify(federation).is_ok());
-
-            let places = address::read(&line.places).into_iter();
-            let places = places.filter(|place| self.is_usable(&peer, place)).take(PLACES_MAX);
+            let usable = address::parse_all(&saved.places)
+                .into_iter()
+                .filter(|address| self.is_usable(&peer, address));
             let entry = BookEntry {
-                places: places.collect(),
-                reached_at: line.reached_at,
-                failed_at: line.failed_at,
-                failures: line.failures,
+                observed: usable.take(OBSERVED_MAX).collect(),
+                reached_at: saved.reached_at,
+                failed_at: saved.failed_at,
+                failures: saved.failures,
                 ..BookEntry::default()
             };
-
             self.entries.entry(peer).or_insert(entry).update_group();
-            if let Some(record) = record {
-                let addresses = address::read(record.addresses());
+
+            // An entry with an invalid record is still loaded, without the record.
+            if let Some(record) = saved.verified_record(federation) {
+                let addresses = address::parse_all(record.addresses());
                 self.set_record(peer, record, &addresses);
             }
         }
@@ -104,21 +121,8 @@ impl AddressBook {
 
     /// Serialises the book for its file.
     pub(crate) fn text(&self) -> String {
-        let lines: Vec<SavedNode> = self
-            .entries
-            .iter()
-            .filter_map(|(peer, entry)| {
-                let record = entry.record().map(|record| HEXLOWER.encode(record.bytes()));
-                Some(SavedNode {
-                    node: address::node_of(peer)?,
-                    record: record.unwrap_or_default(),
-                    places: entry.places.iter().map(ToString::to_string).collect(),
-                    reached_at: entry.reached_at,
-                    failed_at: entry.failed_at,
-                    failures: entry.failures,
-                })
-            })
-            .collect();
-        String::from_utf8_lossy(&BOOK.encode(&lines).unwrap_or_default()).into_owned()
+        let nodes: Vec<SavedNode> =
+            self.entries.iter().filter_map(|(peer, entry)| SavedNode::new(peer, entry)).collect();
+        String::from_utf8_lossy(&BOOK.encode(&nodes).unwrap_or_default()).into_owned()
     }
 }

@@ -14,43 +14,67 @@ use dela_protocol::node_wire::{self, Known, NodesRequest, NodesResponse};
 use dela_protocol::time::Timestamp;
 use libp2p::Multiaddr;
 
-use super::{AddressBook, BookEntry, address};
+use super::{AddressBook, BookEntry, SignedRecord, address};
+
+/// Returns the first page of the records in `buckets` that are newer than those the peer knows.
+fn newer_records(mut records: Vec<&NodeRecord>, buckets: &[u8], known: &[Known]) -> NodesResponse {
+    let buckets: BTreeSet<u8> = buckets.iter().copied().collect();
+    let known_by_name: BTreeMap<&[u8], &Known> =
+        known.iter().map(|known @ Known(name, ..)| (name.as_slice(), known)).collect();
+    let is_newer = |record: &NodeRecord| {
+        let known = known_by_name.get(node_wire::name(&record.node()).as_slice());
+        known.is_none_or(|known| known.is_older_than(record))
+    };
+    records
+        .retain(|record| buckets.contains(&node_wire::bucket(&record.node())) && is_newer(record));
+
+    let more = records.len() > NODE_RECORDS_PER_MESSAGE_MAX;
+    records.truncate(NODE_RECORDS_PER_MESSAGE_MAX);
+    NodesResponse::Records {
+        records: records.iter().map(|record| record.bytes().to_vec()).collect(),
+        more,
+    }
+}
 
 impl AddressBook {
-    /// Returns the records that may be shared with a peer at `listener`, sorted by node id.
-    fn shareable(&self, listener: &Multiaddr, now: Timestamp) -> Vec<&NodeRecord> {
-        let near = address::reach(listener);
-        let held = self.entries.values().filter_map(|entry| entry.record.as_ref());
-        let mut shareable: Vec<_> = held
+    /// Returns the records that may be shared with a peer at `peer_address`, sorted by node id.
+    fn shareable(&self, peer_address: &Multiaddr, now: Timestamp) -> Vec<&NodeRecord> {
+        let peer_reach = address::reach(peer_address);
+        let is_shareable = |signed: &&SignedRecord| {
+            peer_reach <= signed.reach && signed.record.check_time(now).is_ok()
+        };
+
+        let others = self.entries.values().filter_map(|entry| entry.record.as_ref());
+        let mut shareable: Vec<_> = others
             .chain(&self.own_record)
-            .filter(|held| near <= held.reach && held.record.check_time(now).is_ok())
-            .map(|held| &held.record)
+            .filter(is_shareable)
+            .map(|signed| &signed.record)
             .collect();
         shareable.sort_by_key(|record| record.node());
         shareable
     }
 
-    fn digests(&self, listener: &Multiaddr, now: Timestamp) -> Vec<[u8; 8]> {
-        let shareable = self.shareable(listener, now);
+    fn digests(&self, peer_address: &Multiaddr, now: Timestamp) -> Vec<[u8; 8]> {
+        let shareable = self.shareable(peer_address, now);
         let ids: Vec<_> = shareable.iter().map(|record| (record.node(), record.id())).collect();
         node_wire::bucket_digests(ids.iter().map(|(node, id)| (node, id)))
     }
 
-    /// Builds the request that compares root hashes with a peer at `listener`.
-    pub(crate) fn compare(&self, listener: &Multiaddr, now: Timestamp) -> NodesRequest {
-        NodesRequest::Compare { root: node_wire::root(&self.digests(listener, now)) }
+    /// Builds the request that compares root hashes with a peer at `peer_address`.
+    pub(crate) fn compare(&self, peer_address: &Multiaddr, now: Timestamp) -> NodesRequest {
+        NodesRequest::Compare { root: node_wire::root(&self.digests(peer_address, now)) }
     }
 
-    /// Builds the response to a request from a peer at `listener`.
+    /// Builds the response to a request from a peer at `peer_address`.
     pub(crate) fn answer(
         &self,
         request: &NodesRequest,
-        listener: &Multiaddr,
+        peer_address: &Multiaddr,
         now: Timestamp,
     ) -> NodesResponse {
         match request {
             NodesRequest::Compare { root } => {
-                let digests = self.digests(listener, now);
+                let digests = self.digests(peer_address, now);
                 if node_wire::root(&digests) == *root {
                     NodesResponse::Same
                 } else {
@@ -58,36 +82,19 @@ impl AddressBook {
                 }
             }
             NodesRequest::Newer { buckets, known } => {
-                let known: BTreeMap<&[u8], &Known> =
-                    known.iter().map(|known| (known.0.as_slice(), known)).collect();
-                let buckets: BTreeSet<u8> = buckets.iter().copied().collect();
-                let is_missing = |record: &&NodeRecord| {
-                    let name = node_wire::name(&record.node());
-                    buckets.contains(&node_wire::bucket(&record.node()))
-                        && known
-                            .get(name.as_slice())
-                            .is_none_or(|known| known.is_older_than(record))
-                };
-
-                let mut missing = self.shareable(listener, now).into_iter().filter(is_missing);
-                let records: Vec<_> = missing
-                    .by_ref()
-                    .take(NODE_RECORDS_PER_MESSAGE_MAX)
-                    .map(|record| record.bytes().to_vec())
-                    .collect();
-                NodesResponse::Records { records, more: missing.next().is_some() }
+                newer_records(self.shareable(peer_address, now), buckets, known)
             }
         }
     }
 
-    /// Returns the buckets whose digests differ from those of a peer at `listener`.
+    /// Returns the buckets whose digests differ from those of a peer at `peer_address`.
     pub(crate) fn differing(
         &self,
         theirs: &[[u8; 8]],
-        listener: &Multiaddr,
+        peer_address: &Multiaddr,
         now: Timestamp,
     ) -> Vec<u8> {
-        let ours = self.digests(listener, now);
+        let ours = self.digests(peer_address, now);
         let mut buckets = Vec::new();
         for (bucket, (theirs, ours)) in (0..=u8::MAX).zip(theirs.iter().zip(&ours)) {
             let is_empty_at_peer = *theirs == [0; 8];

@@ -271,7 +271,11 @@ fn a_reached_address_is_not_replaced_by_unverified_ones() {
     book.reached(peer(1), &reached, WALL);
 
     for port in 1..50 {
-        book.saw(peer(1), multiaddr(&format!("/ip4/192.0.2.1/tcp/{port}")), WALL);
+        book.note_unverified_address(
+            peer(1),
+            multiaddr(&format!("/ip4/192.0.2.1/tcp/{port}")),
+            WALL,
+        );
     }
     book.receive(record_issued_after(Duration::from_secs(9), 1, &[signed]));
 
@@ -286,7 +290,7 @@ fn the_number_of_reached_addresses_of_a_node_is_limited() {
         book.reached(peer(1), &multiaddr(&format!("/ip4/192.0.2.1/tcp/{port}")), WALL);
     }
 
-    assert_eq!(book.entries[&peer(1)].places.len(), PLACES_MAX);
+    assert_eq!(book.entries[&peer(1)].observed.len(), OBSERVED_MAX);
 }
 
 struct FailedDials {
@@ -314,7 +318,7 @@ fn fail_dials_for_up_to_two_days(book: &mut AddressBook) -> FailedDials {
 #[test]
 fn a_node_without_a_record_that_never_answers_is_forgotten() {
     let mut book = empty_book();
-    book.saw(peer(1), multiaddr("/ip4/10.0.0.1/tcp/1"), WALL);
+    book.note_unverified_address(peer(1), multiaddr("/ip4/10.0.0.1/tcp/1"), WALL);
 
     let dials = fail_dials_for_up_to_two_days(&mut book);
 

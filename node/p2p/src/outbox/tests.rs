@@ -114,9 +114,9 @@ fn peer_id(network: &Network) -> PeerId {
 }
 
 /// Adds a node to the address book, but excludes it from the random peer selection.
-fn add_to_address_book(network: &mut Network, peer: PeerId, place: &Multiaddr) {
+fn add_to_address_book(network: &mut Network, peer: PeerId, address: &Multiaddr) {
     let now = network.now();
-    network.book.saw(peer, place.clone(), now.wall);
+    network.book.note_unverified_address(peer, address.clone(), now.wall);
     network.book.foreign(&peer, now.instant);
 }
 
@@ -310,8 +310,8 @@ async fn a_request_needs_an_address_that_may_be_dialled() {
     let end_of_backoff = Instant::now() + 2 * PATIENCE;
     client.dialler.add(address, Some(peer_id(&holder)), end_of_backoff);
     download_a_piece(&mut client, &mut holder).await;
-    assert_eq!(client.ordinary(), 1);
-    assert_eq!(client.chosen(), 1);
+    assert_eq!(client.ordinary_count(), 1);
+    assert_eq!(client.chosen_count(), 1);
 }
 
 #[tokio::test]
@@ -374,21 +374,21 @@ async fn an_on_demand_connection_counts_only_once_the_random_choice_falls_on_it(
     let (mut client, holder, address) = client_connected_on_demand().await;
     client.publish_known_nodes();
     assert_eq!(client.links.len(), 1);
-    assert_eq!(client.ordinary(), 0);
-    assert_eq!(client.chosen(), 0);
+    assert_eq!(client.ordinary_count(), 0);
+    assert_eq!(client.chosen_count(), 0);
     assert_eq!(client.reflection().clock, None, "the holder's clock is not trusted");
     assert_eq!(client.known().borrow()[0].reached_at, None);
 
     // In a new book, the holder is the only candidate for the random choice.
     let now = client.now();
     client.book = crate::AddressBook::new(peer_id(&client), TransportKind::Memory);
-    client.book.saw(peer_id(&holder), address, now.wall);
+    client.book.note_unverified_address(peer_id(&holder), address, now.wall);
     client.dial_from_book();
 
     assert_eq!(client.links.len(), 1);
     assert!(client.book_dials.is_empty(), "the existing connection is used");
-    assert_eq!(client.ordinary(), 1);
-    assert_eq!(client.chosen(), 1);
+    assert_eq!(client.ordinary_count(), 1);
+    assert_eq!(client.chosen_count(), 1);
     assert!(!client.on_demand.has(&peer_id(&holder)));
 }
 
@@ -613,7 +613,7 @@ async fn start_old_node() -> (PeerId, Multiaddr) {
     let peer = key.public().to_peer_id();
     let mut old = Swarm::new(transport, files, peer, settings);
     old.listen_on("/memory/0".parse().unwrap()).unwrap();
-    let place = loop {
+    let multiaddr = loop {
         if let SwarmEvent::NewListenAddr { address, .. } = old.select_next_some().await {
             break address;
         }
@@ -628,7 +628,7 @@ async fn start_old_node() -> (PeerId, Multiaddr) {
             }
         }
     });
-    (peer, place)
+    (peer, multiaddr)
 }
 
 #[tokio::test]
