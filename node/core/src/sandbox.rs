@@ -166,35 +166,34 @@ impl Sandbox {
             return Ok(read.await.ok_or(ReadError::Stopped)??);
         };
 
-        let command = program.command(Role::Reader).map_err(ReadError::NotStarted)?;
-        let mut command = tokio::process::Command::from(command);
-        command.kill_on_drop(true);
-        command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
-        let mut child = command.spawn().map_err(ReadError::NotStarted)?;
-
-        let mut pipe = WorkerPipe::with(&mut child, web)?;
-        let said = said(&mut child);
-        let (result, said) = tokio::join!(
-            async {
-                let result = pipe.all(&task, file.as_ref()).await;
-                // Close the pipes, so that the worker stops waiting for input.
-                drop(pipe);
-                result
-            },
-            said
-        );
+        let mut child = spawn_reader(program).map_err(ReadError::NotStarted)?;
+        let mut pipe = WorkerPipe::attach(&mut child, web)?;
+        let exchange = async {
+            let result = pipe.run_task(&task, file.as_ref()).await;
+            // Close the pipes, so that the worker stops waiting for input.
+            drop(pipe);
+            result
+        };
+        let (result, stderr) = tokio::join!(exchange, said(&mut child));
 
         let status = child.wait().await.map_err(ReadError::NotStarted)?;
         match result {
-            Ok(result) if status.success() => {
-                if !said.is_empty() {
-                    tracing::debug!(said, "a parser process wrote to stderr");
+            Ok(reading) if status.success() => {
+                if !stderr.is_empty() {
+                    tracing::debug!(said = stderr, "a parser process wrote to stderr");
                 }
-                Ok(result?)
+                Ok(reading?)
             }
-            _ => Err(explain_crash(WorkerExit::of(status, &said), &said, &task).into()),
+            _ => Err(log_and_explain_crash(WorkerExit::of(status, &stderr), &stderr, &task).into()),
         }
     }
+}
+
+fn spawn_reader(program: Program) -> io::Result<Child> {
+    let mut command = tokio::process::Command::from(program.command(Role::Reader)?);
+    command.kill_on_drop(true);
+    command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
+    command.spawn()
 }
 
 /// Returns the beginning of a worker's stderr, and discards the rest.
@@ -207,16 +206,20 @@ pub(crate) async fn said(child: &mut Child) -> String {
 }
 
 /// Logs a worker's crash, and explains it to the user.
-fn explain_crash(death: WorkerExit, said: &str, task: &Task) -> Unreadable {
-    tracing::warn!(?death, said, "a parser process died on a document; the node is unaffected");
+fn log_and_explain_crash(death: WorkerExit, stderr: &str, task: &Task) -> Unreadable {
+    tracing::warn!(
+        ?death,
+        said = stderr,
+        "a parser process died on a document; the node is unaffected"
+    );
     let Limits { memory_bytes, processor_seconds } = limits(task);
-    let split = "split the catalogue into several files, or remove unnecessary data";
+    let split_hint = "split the catalogue into several files, or remove unnecessary data";
     let (message, hint) = match death {
         WorkerExit::Memory => {
-            (format!("parsing needs more than {} MiB of memory", memory_bytes >> 20), split)
+            (format!("parsing needs more than {} MiB of memory", memory_bytes >> 20), split_hint)
         }
         WorkerExit::Work => {
-            (format!("parsing needs more than {processor_seconds} s of CPU time"), split)
+            (format!("parsing needs more than {processor_seconds} s of CPU time"), split_hint)
         }
         WorkerExit::Depth => (
             "the document is nested too deeply to be parsed".to_owned(),
@@ -257,17 +260,18 @@ struct WorkerPipe {
 }
 
 impl WorkerPipe {
-    fn with(child: &mut Child, web: Web) -> Result<Self, ReadError> {
-        let none =
+    fn attach(child: &mut Child, web: Web) -> Result<Self, ReadError> {
+        let missing_pipe =
             || ReadError::NotStarted(io::Error::other("the process has no stdin or stdout pipe"));
-        let to = child.stdin.take().ok_or_else(none)?;
-        let from = BufReader::with_capacity(PIPE_BYTES, child.stdout.take().ok_or_else(none)?);
+        let to = child.stdin.take().ok_or_else(missing_pipe)?;
+        let from =
+            BufReader::with_capacity(PIPE_BYTES, child.stdout.take().ok_or_else(missing_pipe)?);
         Ok(Self { to, from, web, statements: Vec::new(), statement_bytes: 0 })
     }
 
     /// Sends the task, and serves the worker until its final frame. The outer error is a broken
     /// pipe or a protocol violation, which the worker's exit status explains.
-    async fn all(
+    async fn run_task(
         &mut self,
         task: &Task,
         file: &[u8],
@@ -279,8 +283,8 @@ impl WorkerPipe {
         loop {
             let (kind, body) = self.receive().await?;
             match kind {
-                FrameKind::Statement => self.take(&body)?,
-                FrameKind::Want => self.answer(serde_json::from_slice(&body)?).await?,
+                FrameKind::Statement => self.collect_statement(&body)?,
+                FrameKind::Want => self.fetch_for_worker(serde_json::from_slice(&body)?).await?,
                 FrameKind::Unchanged => return Ok(Ok(None)),
                 FrameKind::Unreadable => return Ok(Err(serde_json::from_slice(&body)?)),
                 FrameKind::Done => {
@@ -288,7 +292,9 @@ impl WorkerPipe {
                     let statements = core::mem::take(&mut self.statements);
                     return Ok(Ok(Some(Reading { statements, account })));
                 }
-                FrameKind::Task | FrameKind::Body | FrameKind::Answer => return Err(unexpected()),
+                FrameKind::Task | FrameKind::Body | FrameKind::Answer => {
+                    return Err(unexpected_message());
+                }
             }
         }
     }
@@ -302,7 +308,7 @@ impl WorkerPipe {
     async fn receive(&mut self) -> io::Result<(FrameKind, Vec<u8>)> {
         let mut header = [0; frame::HEADER_BYTES];
         self.from.read_exact(&mut header).await?;
-        let (kind, length) = frame::read_header(header).ok_or_else(unexpected)?;
+        let (kind, length) = frame::read_header(header).ok_or_else(unexpected_message)?;
         let mut body = vec![0; length];
         self.from.read_exact(&mut body).await?;
         Ok((kind, body))
@@ -310,10 +316,10 @@ impl WorkerPipe {
 
     /// Validates and collects a statement. The worker is not trusted, and the statement will be
     /// signed.
-    fn take(&mut self, frame: &[u8]) -> io::Result<()> {
-        let (kind, body) = frame.split_first().ok_or_else(unexpected)?;
+    fn collect_statement(&mut self, frame: &[u8]) -> io::Result<()> {
+        let (kind, body) = frame.split_first().ok_or_else(unexpected_message)?;
         self.statement_bytes += body.len();
-        let iri = Description::validate(body).map_err(|_| unexpected())?.to_owned();
+        let iri = Description::validate(body).map_err(|_| unexpected_message())?.to_owned();
         let kind = RecordKind::from_number(*kind);
 
         let is_entry = matches!(
@@ -324,17 +330,17 @@ impl WorkerPipe {
                 | RecordKind::Catalogue
         );
         if !is_entry || self.statement_bytes > STATEMENT_BYTES_MAX {
-            return Err(unexpected());
+            return Err(unexpected_message());
         }
         self.statements.push(Statement { iri, kind, body: body.to_vec() });
         Ok(())
     }
 
     /// Fetches a document for the worker.
-    async fn answer(&mut self, wanted: FetchRequest) -> io::Result<()> {
+    async fn fetch_for_worker(&mut self, request: FetchRequest) -> io::Result<()> {
         let web = Arc::clone(&self.web);
         let answer = on_thread(move || {
-            let FetchRequest { address, accept, bytes_max, known } = &wanted;
+            let FetchRequest { address, accept, bytes_max, known } = &request;
             web.get_with_links(&Request {
                 address,
                 accept,
@@ -342,9 +348,9 @@ impl WorkerPipe {
                 known: known.as_ref(),
             })
         });
-        let answer = answer.await.ok_or_else(unexpected)?;
+        let answer = answer.await.ok_or_else(unexpected_message)?;
 
-        let (answered, body) = match answer {
+        let (response, body) = match answer {
             Ok((Answer::NotModified, _)) => (FetchResponse::NotModified, None),
             Ok((Answer::Found(mut document), links)) => {
                 let body = core::mem::take(&mut document.body);
@@ -353,7 +359,7 @@ impl WorkerPipe {
             Err(error) => (FetchResponse::Failed(error), None),
         };
 
-        self.send(FrameKind::Answer, &serde_json::to_vec(&answered)?).await?;
+        self.send(FrameKind::Answer, &serde_json::to_vec(&response)?).await?;
         match body {
             Some(body) => self.send(FrameKind::Body, &body).await,
             None => Ok(()),
@@ -361,7 +367,7 @@ impl WorkerPipe {
     }
 }
 
-fn unexpected() -> io::Error {
+fn unexpected_message() -> io::Error {
     io::Error::new(io::ErrorKind::InvalidData, "unexpected message from the parser process")
 }
 
@@ -372,10 +378,10 @@ pub(crate) async fn on_thread<T: Send + 'static>(
 ) -> Option<T> {
     let (sender, receiver) = oneshot::channel();
     let on_panic = OnPanic::current();
-    let begun = std::thread::Builder::new().name("reader".to_owned()).spawn(move || {
+    let spawned = std::thread::Builder::new().name("reader".to_owned()).spawn(move || {
         // The caller may have stopped waiting.
         drop(sender.send(on_panic.run(work)));
     });
-    begun.ok()?;
+    spawned.ok()?;
     receiver.await.ok()
 }

@@ -51,8 +51,9 @@ impl Sandbox {
             let json =
                 serde_json::to_string(&allowance).map_err(|error| not_started(error.into()))?;
             let input = File::open(&path).map_err(not_started)?;
+            let crash = run_worker(program, Role::AuthorRemover, &[json], (input, output)).await?;
             // A file that ends this worker is damaged, which the reader of tables explains.
-            if run_worker(program, Role::AuthorRemover, &[json], (input, output)).await?.is_some() {
+            if crash.is_some() {
                 return Ok(None);
             }
         } else {
@@ -61,6 +62,8 @@ impl Sandbox {
         }
 
         let hashed = on_thread(move || Files::received(draft)).await.ok_or(ReadError::Stopped)?;
-        Ok(Some(hashed.map_err(not_started)?).filter(|cleaned| cleaned.bytes > 0))
+        let cleaned = hashed.map_err(not_started)?;
+        // The worker writes nothing if no author is named.
+        Ok((cleaned.bytes > 0).then_some(cleaned))
     }
 }

@@ -12,7 +12,7 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use dela_files::{CheckedFile, ChecksumWriter, Contents, Draft, verify_checksums};
+use dela_files::{CheckedFile, ChecksumWriter, Contents, verify_checksums};
 use dela_os::subprocess::{Role, WorkerExit};
 use dela_tables::combine::Profile;
 use dela_tables::limits::TABLES_MAX;
@@ -22,7 +22,7 @@ use dela_tables::{QueryError, Storage, TableFile, WarningCode};
 use serde::{Deserialize, Serialize};
 
 use super::allowance::Allowance;
-use super::contents::{run_on_thread, run_worker, serve_owned};
+use super::contents::{run_on_thread, run_worker, serve_owned, write_task_file};
 use super::{ReadError, Sandbox, trailer};
 
 /// The most bytes of the outcomes of one file, which stay in memory. A report has a few KiB.
@@ -92,31 +92,24 @@ fn conform(task: &Task, stored: Vec<u8>, to: &mut impl Write) -> io::Result<()> 
     let mut tables = stored.as_slice();
     let mut to = ChecksumWriter::new(to);
     let lengths = Contents::read(&mut tables)?.lengths;
-    let mut read = (stored.len() - tables.len()) as u64;
-    let mut written = 0;
+    let header_bytes = (stored.len() - tables.len()) as u64;
     let storage: Arc<dyn Storage> = Arc::new(stored);
 
+    let mut input_offset = header_bytes;
+    let mut output_offset = 0;
     let mut outcomes = Vec::new();
     let mut unread = Vec::new();
-    for &length in &lengths {
-        let range = read..read.saturating_add(length);
-        read = range.end;
+    for (index, &length) in lengths.iter().enumerate() {
+        let range = input_offset..input_offset.saturating_add(length);
+        input_offset = range.end;
         let table = TableFile::open(Arc::clone(&storage), range)?;
         unread.extend(unread_tables(&table, lengths.len()));
-        let Some((definition, conformed)) = task.apply(outcomes.len(), &table) else {
-            outcomes.push(TableOutcome::OtherColumns);
-            continue;
-        };
-        outcomes.push(
-            match conformed.and_then(|conformed| write_part(definition, conformed, &mut to)) {
-                Ok((bytes, profile, report)) => {
-                    written += bytes;
-                    TableOutcome::Conformed { range: written - bytes..written, profile, report }
-                }
-                Err(QueryError::Refused(_)) => TableOutcome::TooLarge,
-                Err(error) => return Err(io::Error::other(error)),
-            },
-        );
+
+        let outcome = conform_table(task, index, &table, output_offset, &mut to)?;
+        if let TableOutcome::Conformed { range, .. } = &outcome {
+            output_offset = range.end;
+        }
+        outcomes.push(outcome);
     }
 
     // A file may have more tables than its signed records have room to describe.
@@ -127,10 +120,31 @@ fn conform(task: &Task, stored: Vec<u8>, to: &mut impl Write) -> io::Result<()> 
     trailer::write(&outcomes, to)
 }
 
+/// Conforms one table and writes it, unless it is of another kind. The output has `offset` bytes so far.
+fn conform_table(
+    task: &Task,
+    index: usize,
+    table: &TableFile,
+    offset: u64,
+    to: &mut impl Write,
+) -> io::Result<TableOutcome> {
+    let Some((definition, conformed)) = task.apply(index, table) else {
+        return Ok(TableOutcome::OtherColumns);
+    };
+    match conformed.and_then(|conformed| write_part(definition, conformed, to)) {
+        Ok((bytes, profile, report)) => {
+            Ok(TableOutcome::Conformed { range: offset..offset + bytes, profile, report })
+        }
+        Err(QueryError::Refused(_)) => Ok(TableOutcome::TooLarge),
+        Err(error) => Err(io::Error::other(error)),
+    }
+}
+
 /// Returns the outcome for the tables that the reader left out of a file, if `table` has a warning
 /// about any. `count` is the number of tables that were read.
 fn unread_tables(table: &TableFile, count: usize) -> Option<TableOutcome> {
-    let warns = |code: WarningCode| table.outline().warnings().iter().any(|it| it.is(code));
+    let warns =
+        |code: WarningCode| table.outline().warnings().iter().any(|warning| warning.is(code));
     // Below the limit, the warning may concern tables without rows of their own, such as views.
     if count >= TABLES_MAX && warns(WarningCode::TablesLeftOut) {
         Some(TableOutcome::TooLarge)
@@ -182,13 +196,10 @@ impl Sandbox {
             return run_on_thread(stored, work).await;
         };
 
-        // A task can be longer than an argument may be.
-        let note = Draft::beside(to).map_err(not_started)?;
-        let task = serde_json::to_vec(task).map_err(|error| not_started(error.into()))?;
-        std::fs::write(note.path(), task).map_err(not_started)?;
+        let task_file = write_task_file(task, to).map_err(not_started)?;
         let allowance =
             serde_json::to_string(&allowance).map_err(|error| not_started(error.into()))?;
-        let arguments = [note.path().as_os_str(), OsStr::new(&allowance)];
+        let arguments = [task_file.path().as_os_str(), OsStr::new(&allowance)];
 
         match run_worker(program, Role::Conformer, &arguments, (stored, output)).await? {
             None => Ok(()),

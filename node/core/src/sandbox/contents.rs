@@ -24,11 +24,17 @@ use super::outline::outlines;
 use super::{ReadError, Sandbox, on_thread, said, schemas, worker};
 
 /// Returns the contents of a file that has no tables.
-fn refused(refusal: Refusal, name: &str, privacy: PrivacyReport, how: &Instructions) -> Contents {
+fn contents_without_tables(
+    refusal: Refusal,
+    name: &str,
+    privacy: PrivacyReport,
+    how: &Instructions,
+) -> Contents {
     let PrivacyReport { findings, warnings, .. } = privacy;
     let mut schema = EditionSchema::default();
     schema.no_table = Some(refusal.clone());
-    let (key, schema) = schemas::outcome(how, schema, true);
+    let is_complete = true;
+    let (key, schema) = schemas::key_and_schema(how, schema, is_complete);
     let refusal = Some(refusal);
     let about = about(name, &[]);
     Contents { findings, warnings, about, refusal, schema, key, ..Contents::default() }
@@ -54,25 +60,27 @@ fn read(
     let non_empty = |text| Some(text).filter(|text: &&str| !text.is_empty());
     let hint = Hint { name: non_empty(name), media_type: non_empty(media_type) };
     let input = Input::new(file, usize::try_from(bytes).unwrap_or(usize::MAX));
-    let known = match how {
+    let known_schemas = match how {
         Instructions::Supplied(schemas)
         | Instructions::Carried(schemas)
         | Instructions::Signed(schemas) => Some(&schemas[..]),
         Instructions::Outlined(_) => None,
     };
 
-    let check = PrivacyCheck::start(&input, name, known);
+    let privacy_check = PrivacyCheck::start(&input, name, known_schemas);
     let tables = schemas::read(&input, hint, how);
-    let privacy = check.finish(&tables);
+    let privacy = privacy_check.finish(&tables);
     input.finish()?;
     let tables = match tables {
         Ok(tables) => tables,
-        Err(unreadable) => return refused(unreadable.0, name, privacy, how).write(&[], to),
+        Err(unreadable) => {
+            return contents_without_tables(unreadable.0, name, privacy, how).write(&[], to);
+        }
     };
 
     let encoders: Vec<_> = tables.iter().map(Encoder::new).collect();
     let (schema, is_complete) = schemas::describe(&tables);
-    let (key, schema) = schemas::outcome(how, schema, is_complete);
+    let (key, schema) = schemas::key_and_schema(how, schema, is_complete);
     let contents = Contents {
         tables: outlines(&tables),
         findings: privacy.findings,
@@ -89,28 +97,42 @@ fn read(
 
 /// Runs the worker that parses tables.
 pub fn serve_contents(mut arguments: impl Iterator<Item = std::ffi::OsString>) -> ExitCode {
-    let mut argument = || arguments.next().unwrap_or_default().to_string_lossy().into_owned();
-    let name = argument();
-    let media_type = argument();
+    let mut next_text = || arguments.next().unwrap_or_default().to_string_lossy().into_owned();
+    let name = next_text();
+    let media_type = next_text();
     // Before the process is confined, after which it can open no file.
-    let how = match arguments.next().map(std::fs::read) {
-        None => Some(Instructions::INFER),
-        Some(json) => json.ok().and_then(|json| serde_json::from_slice(&json).ok()),
-    };
-    let Some(how) = how else { return ExitCode::FAILURE };
-
+    let Some(how) = read_instructions(arguments.next()) else { return ExitCode::FAILURE };
     let allowance = match arguments.next() {
         Some(json) => serde_json::from_str(&json.to_string_lossy()),
         None => Ok(Allowance::SMALL),
     };
     let Ok(allowance) = allowance else { return ExitCode::FAILURE };
 
-    let open = || {
-        let file = File::from(io::stdin().as_fd().try_clone_to_owned()?);
-        io::Result::Ok((file.metadata()?.len(), DataFile(file)))
-    };
-    let Ok((bytes, file)) = open() else { return ExitCode::FAILURE };
-    serve_confined(allowance, |mut to| read((&file, bytes), (&name, &media_type), &how, &mut to))
+    let Ok(file) = stdin_as_file() else { return ExitCode::FAILURE };
+    let Ok(metadata) = file.metadata() else { return ExitCode::FAILURE };
+    let file = DataFile(file);
+    serve_confined(allowance, |mut to| {
+        read((&file, metadata.len()), (&name, &media_type), &how, &mut to)
+    })
+}
+
+/// Reads the instructions in a file. Without a path, the tables are inferred.
+fn read_instructions(path: Option<std::ffi::OsString>) -> Option<Instructions> {
+    let Some(path) = path else { return Some(Instructions::INFER) };
+    let json = std::fs::read(path).ok()?;
+    serde_json::from_slice(&json).ok()
+}
+
+pub(super) fn stdin_as_file() -> io::Result<File> {
+    Ok(File::from(io::stdin().as_fd().try_clone_to_owned()?))
+}
+
+/// Writes a worker's task to a temporary file beside `output`, because it can be longer than an
+/// argument may be.
+pub(super) fn write_task_file(task: &impl serde::Serialize, output: &Path) -> io::Result<Draft> {
+    let task_file = Draft::beside(output)?;
+    std::fs::write(task_file.path(), serde_json::to_vec(task)?)?;
+    Ok(task_file)
 }
 
 /// Reads the small file that is this process's input, and writes the result of `make`.
@@ -137,7 +159,7 @@ pub(super) fn serve_confined(
     allowance: Allowance,
     make: impl FnOnce(&mut dyn Write) -> io::Result<()>,
 ) -> ExitCode {
-    std::panic::set_hook(Box::new(worker::end));
+    std::panic::set_hook(Box::new(worker::exit_on_panic));
     let work = || {
         limit_output(allowance.output_bytes())?;
         confine(allowance.limits())?;
@@ -162,13 +184,17 @@ pub(super) async fn run_worker(
     command.stdin(input).stdout(output).stderr(Stdio::piped());
 
     let mut child = command.spawn().map_err(ReadError::NotStarted)?;
-    let said = said(&mut child).await;
+    let stderr = said(&mut child).await;
     let status = child.wait().await.map_err(ReadError::NotStarted)?;
     if status.success() {
         return Ok(None);
     }
-    let death = WorkerExit::of(status, &said);
-    tracing::warn!(?death, said, "a parser process died on a file; the node is unaffected");
+    let death = WorkerExit::of(status, &stderr);
+    tracing::warn!(
+        ?death,
+        said = stderr,
+        "a parser process died on a file; the node is unaffected"
+    );
     Ok(Some(death))
 }
 
@@ -236,8 +262,8 @@ impl Sandbox {
         grant: fn(Allowance) -> Allowance,
     ) -> Result<(Contents, Option<WorkerExit>), ReadError> {
         let not_started = ReadError::NotStarted;
-        let open = || Ok((File::open(file)?, File::create(to)?));
-        let (input, mut output) = open().map_err(not_started)?;
+        let input = File::open(file).map_err(not_started)?;
+        let mut output = File::create(to).map_err(not_started)?;
         let allowance = grant(Allowance::of(&input).map_err(not_started)?);
         let _turn = self.turns.wait(allowance).await.ok_or(ReadError::Stopped)?;
 
@@ -254,44 +280,43 @@ impl Sandbox {
                 )
             };
             on_thread(work).await.ok_or(ReadError::Stopped)?.map_err(not_started)?;
-            return Ok((written(to).map_err(not_started)?, None));
+            return Ok((read_written_contents(to).map_err(not_started)?, None));
         };
 
-        // Instructions can be longer than an argument may be.
-        let note = Draft::beside(to).map_err(not_started)?;
-        let json = serde_json::to_vec(how).map_err(|error| not_started(error.into()))?;
-        std::fs::write(note.path(), json).map_err(not_started)?;
-        let limits =
+        let instructions_file = write_task_file(how, to).map_err(not_started)?;
+        let allowance_json =
             serde_json::to_string(&allowance).map_err(|error| not_started(error.into()))?;
         let arguments = [
             OsStr::new(name),
             OsStr::new(media_type),
-            note.path().as_os_str(),
-            OsStr::new(&limits),
+            instructions_file.path().as_os_str(),
+            OsStr::new(&allowance_json),
         ];
 
         let memory_mib = allowance.limits().memory_bytes >> 20;
         tracing::debug!(name, memory_mib, "parsing a data file");
-        let made = run_worker(program, Role::TableReader, &arguments, (input, output)).await?;
-        let Some(death) = made else { return Ok((written(to).map_err(not_started)?, None)) };
+        let crash = run_worker(program, Role::TableReader, &arguments, (input, output)).await?;
+        let Some(death) = crash else {
+            return Ok((read_written_contents(to).map_err(not_started)?, None));
+        };
         // A worker also fails if it cannot write, which is not the file's fault.
         if death == WorkerExit::Bug && !Disk::of(to).takes(0) {
             return Err(not_started(io::ErrorKind::StorageFull.into()));
         }
 
-        let contents = after_death(death, allowance, name, how);
-        let write = || contents.write(&[], &mut File::create(to)?);
-        write().map_err(not_started)?;
+        let contents = contents_after_crash(death, allowance, name, how);
+        let mut output = File::create(to).map_err(not_started)?;
+        contents.write(&[], &mut output).map_err(not_started)?;
         Ok((contents, Some(death)))
     }
 }
 
-fn written(path: &Path) -> io::Result<Contents> {
+fn read_written_contents(path: &Path) -> io::Result<Contents> {
     Contents::read(&mut CheckedFile::open(path)?.reader())
 }
 
 /// Returns the contents of a file whose worker died.
-fn after_death(
+fn contents_after_crash(
     death: WorkerExit,
     allowance: Allowance,
     name: &str,
@@ -308,7 +333,10 @@ fn after_death(
             english: format!("retry in {minutes} minutes, use another node, or download the file"),
         });
     }
-    Contents { is_interrupted, ..refused(refusal, name, PrivacyReport::aborted(), how) }
+    Contents {
+        is_interrupted,
+        ..contents_without_tables(refusal, name, PrivacyReport::aborted(), how)
+    }
 }
 
 /// Returns the reason that a file has no tables after its worker died.
@@ -385,7 +413,7 @@ mod tests {
     #[test]
     fn a_signed_edition_is_read_again_only_if_the_system_killed_its_worker() {
         let is_retried = |exit, instructions: &Instructions| {
-            after_death(exit, Allowance::SMALL, "a.csv", instructions).is_interrupted
+            contents_after_crash(exit, Allowance::SMALL, "a.csv", instructions).is_interrupted
         };
 
         for signed in [Instructions::Signed(Vec::new()), Instructions::Outlined(Vec::new())] {

@@ -32,49 +32,50 @@ pub(super) fn outlines(tables: &[Table]) -> Vec<TableOutline> {
 }
 
 pub(super) fn bytes_of(outline: &TableOutline) -> usize {
-    let columns = outline
-        .columns
-        .iter()
-        .map(|one| one.name.len() + one.kind.len() + one.unit.len() + one.description.len());
+    let columns = outline.columns.iter().map(|column| {
+        column.name.len() + column.kind.len() + column.unit.len() + column.description.len()
+    });
     let cells = outline.first_rows.iter().flatten().map(String::len);
     outline.title.len() + columns.sum::<usize>() + cells.sum::<usize>()
 }
 
-fn outline(table: &Table, room: usize) -> TableOutline {
-    let column = |column: &Column| ColumnOutline {
-        name: cut(column.key()),
-        kind: kind_name(column).to_owned(),
-        unit: cut(column.unit().unwrap_or_default()),
-        description: cut(column.description().unwrap_or_default()),
-    };
-
+fn outline(table: &Table, room_bytes: usize) -> TableOutline {
     let mut outline = TableOutline {
-        title: cut(table.title().unwrap_or_default()),
+        title: shorten(table.title().unwrap_or_default()),
         rows: u64::try_from(table.rows()).unwrap_or(u64::MAX),
         columns: Vec::new(),
         first_rows: Vec::new(),
     };
 
     // Half of the space is reserved for rows, so a wide table lists only its first columns.
-    let mut used = outline.title.len();
-    for column in table.columns().iter().map(column) {
-        used += column.name.len() + column.kind.len() + column.unit.len();
-        used += column.description.len();
-        if used > room / 2 {
+    let mut used_bytes = outline.title.len();
+    for column in table.columns().iter().map(column_outline) {
+        used_bytes += column.name.len() + column.kind.len() + column.unit.len();
+        used_bytes += column.description.len();
+        if used_bytes > room_bytes / 2 {
             break;
         }
         outline.columns.push(column);
     }
 
     for row in 0..table.rows().min(FIRST_ROWS) {
-        let cells: Vec<String> = table.row(row).take(outline.columns.len()).map(cut).collect();
-        used += cells.iter().map(String::len).sum::<usize>();
-        if used > room {
+        let cells: Vec<String> = table.row(row).take(outline.columns.len()).map(shorten).collect();
+        used_bytes += cells.iter().map(String::len).sum::<usize>();
+        if used_bytes > room_bytes {
             break;
         }
         outline.first_rows.push(cells);
     }
     outline
+}
+
+fn column_outline(column: &Column) -> ColumnOutline {
+    ColumnOutline {
+        name: shorten(column.key()),
+        kind: kind_name(column).to_owned(),
+        unit: shorten(column.unit().unwrap_or_default()),
+        description: shorten(column.description().unwrap_or_default()),
+    }
 }
 
 fn kind_name(column: &Column) -> &'static str {
@@ -90,7 +91,7 @@ fn kind_name(column: &Column) -> &'static str {
 }
 
 /// Trims a text, and truncates it with an ellipsis if it is too long.
-pub(super) fn cut(text: &str) -> String {
+pub(super) fn shorten(text: &str) -> String {
     let text = text.trim();
     match text.char_indices().nth(CELL_CHARS_MAX) {
         Some((end, _)) => format!("{}…", text.get(..end).unwrap_or_default()),

@@ -10,7 +10,7 @@ use dela_tables::{
     Column, Hint, Input, Sentence, Table, Unreadable, Warning, WarningCode, read_input, read_with,
 };
 
-use super::outline::cut;
+use super::outline::shorten;
 
 /// How many column names a warning lists.
 const NAMES_LISTED: usize = 6;
@@ -21,46 +21,51 @@ pub(super) fn read(
     hint: Hint<'_>,
     outlines: &[TableOutline],
 ) -> Result<Vec<Table>, Unreadable> {
-    let mut tables = without_conventions(file, hint)?;
-    let (places, missing) = in_signed_order(&mut tables, outlines);
+    let mut tables = read_without_conventions(file, hint)?;
+    let (matched_outlines, unmatched_outlines) = move_into_signed_order(&mut tables, outlines);
 
     let mut schemas: Vec<TableSchema> = tables.iter().map(Table::schema).collect();
-    let mut doubts = Vec::new();
-    for (index, (table, outline)) in tables.iter().zip(places).enumerate() {
+    let mut warnings = Vec::new();
+    for (index, (table, outline)) in tables.iter().zip(matched_outlines).enumerate() {
         if has_signed_names(table, outline) {
             continue;
         }
         let signed = signed_schema(file, hint, table, outline);
-        doubts.push((index, other_names(table, signed.is_some())));
+        warnings.push((index, other_names_warning(table, signed.is_some())));
         if let Some(schema) = schemas.get_mut(index) {
-            *schema = signed.unwrap_or_else(|| schema.clone());
+            if let Some(signed) = signed {
+                *schema = signed;
+            }
             schema.chart = ChartChoice::None;
         }
     }
 
-    if !doubts.is_empty() {
+    if !warnings.is_empty() {
+        // This frees the memory before the file is read again.
         drop(tables);
         tables = read_input(file, hint, &schemas)?;
     }
-    for (index, doubt) in doubts {
+    for (index, warning) in warnings {
         if let Some(table) = tables.get_mut(index) {
-            let others = table
-                .warnings()
-                .iter()
-                .filter(|warning| !warning.is(WarningCode::SchemaMisfit))
-                .cloned();
-            table.set_warnings(core::iter::once(doubt).chain(others).collect());
+            replace_misfit_warnings(table, vec![warning]);
         }
     }
 
-    for (index, outline) in missing {
+    for (index, outline) in unmatched_outlines {
         tables.insert(index.min(tables.len()), placeholder(outline)?);
     }
     Ok(tables)
 }
 
+/// Puts `warnings` first in a table, in place of its warnings that a schema does not fit.
+pub(super) fn replace_misfit_warnings(table: &mut Table, mut warnings: Vec<Warning>) {
+    let others = table.warnings().iter().filter(|warning| !warning.is(WarningCode::SchemaMisfit));
+    warnings.extend(others.cloned());
+    table.set_warnings(warnings);
+}
+
 /// Reads a file by inference, but leaves its cells as they were signed.
-fn without_conventions(file: &Input<'_>, hint: Hint<'_>) -> Result<Vec<Table>, Unreadable> {
+fn read_without_conventions(file: &Input<'_>, hint: Hint<'_>) -> Result<Vec<Table>, Unreadable> {
     let tables = read_input(file, hint, &[])?;
     if tables.iter().flat_map(Table::columns).all(|column| column.meaning().convention.is_none()) {
         return Ok(tables);
@@ -84,49 +89,55 @@ fn placeholder(outline: &TableOutline) -> Result<Table, Unreadable> {
     schema.dialect.delimiter = Some(';');
     schema.dialect.header_rows = Some(vec![1]);
 
+    // The table is read from a CSV file that has only a header.
     let names = outline.columns.iter().map(|column| column.name.replace('"', "\"\""));
     let header = format!("\"{}\"\n", names.collect::<Vec<_>>().join("\";\""));
     let read = |header: &str| read_with(header.as_bytes(), Hint::default(), &[schema.clone()]);
     let mut table = read(&header).or_else(|_| read("column_1\n"))?.swap_remove(0);
-    table.set_warnings(vec![not_found(outline)]);
+    table.set_warnings(vec![not_a_table_warning(outline)]);
     Ok(table)
 }
 
 /// Moves the tables that have an outline to the front, in the order of the outlines. Returns the
 /// outlines of those tables, and the outlines that have no table with their indexes.
-fn in_signed_order<'a>(
+fn move_into_signed_order<'a>(
     tables: &mut [Table],
     outlines: &'a [TableOutline],
 ) -> (Vec<&'a TableOutline>, Vec<(usize, &'a TableOutline)>) {
-    let mut found = Vec::new();
-    let mut missing = Vec::new();
+    let mut matched = Vec::new();
+    let mut unmatched = Vec::new();
     for (index, outline) in outlines.iter().enumerate() {
-        let rest = tables.get_mut(found.len()..).unwrap_or_default();
-        let has_title = |table: &Table| cut(table.title().unwrap_or_default()) == outline.title;
-        let has_names = |table: &Table| has_signed_names(table, outline);
-        // The best match has both the title and the column names. Either alone will do, and a sole
-        // outline takes the first table.
-        let place = rest.iter().position(|table| has_title(table) && has_names(table));
-        let place = place
-            .or_else(|| rest.iter().position(|table| has_title(table) && !outline.title.is_empty()))
-            .or_else(|| rest.iter().position(has_names))
-            .or((outlines.len() == 1 && !rest.is_empty()).then_some(0));
-        match place.and_then(|place| rest.get_mut(..=place)) {
+        let remaining = tables.get_mut(matched.len()..).unwrap_or_default();
+        // A sole outline takes the first table, if none matches it.
+        let fallback = (outlines.len() == 1).then_some(0);
+        let position = best_match(remaining, outline).or(fallback);
+        match position.and_then(|position| remaining.get_mut(..=position)) {
             Some(through_match) => {
                 through_match.rotate_right(1);
-                found.push(outline);
+                matched.push(outline);
             }
-            None => missing.push((index, outline)),
+            None => unmatched.push((index, outline)),
         }
     }
-    (found, missing)
+    (matched, unmatched)
+}
+
+/// Returns the position of the table that has an outline's title and column names, or else either.
+fn best_match(tables: &[Table], outline: &TableOutline) -> Option<usize> {
+    let has_title = |table: &Table| shorten(table.title().unwrap_or_default()) == outline.title;
+    let has_names = |table: &Table| has_signed_names(table, outline);
+    tables
+        .iter()
+        .position(|table| has_title(table) && has_names(table))
+        .or_else(|| tables.iter().position(|table| has_title(table) && !outline.title.is_empty()))
+        .or_else(|| tables.iter().position(has_names))
 }
 
 /// Returns whether a table begins with the signed columns. An outline may lack the last ones.
 fn has_signed_names(table: &Table, outline: &TableOutline) -> bool {
     let mut pairs = table.columns().iter().zip(&outline.columns);
     table.columns().len() >= outline.columns.len()
-        && pairs.all(|(column, signed)| cut(column.key()) == signed.name)
+        && pairs.all(|(column, signed)| shorten(column.key()) == signed.name)
 }
 
 /// Finds the schema by which a table has the signed names above the signed first row.
@@ -136,33 +147,45 @@ fn signed_schema(
     table: &Table,
     outline: &TableOutline,
 ) -> Option<TableSchema> {
-    let Some(first) = outline.first_rows.first() else { return renamed(table, outline) };
-    if is_same_row(table.row(0), first) {
-        return renamed(table, outline);
+    let Some(signed_row) = outline.first_rows.first() else {
+        return schema_with_signed_names(table, outline);
+    };
+    if is_same_row(table.row(0), signed_row) {
+        return schema_with_signed_names(table, outline);
     }
 
-    // The first rows of the file may have empty columns that the table lacks.
-    let filled = |cells: &[String]| -> Vec<String> {
-        cells.iter().filter(|cell| !cell.trim().is_empty()).cloned().collect()
-    };
     let head = table.head();
-    let place = head.iter().position(|row| {
-        let cells = filled(&row.cells);
-        let signed = filled(first);
-        !cells.is_empty() && is_same_row(cells.iter().map(String::as_str), &signed)
-    })?;
+    let position = head.iter().position(|row| has_same_non_empty_cells(&row.cells, signed_row))?;
+    let first_row = head.get(position).map(|row| row.number);
+    let row_above = position.checked_sub(1).and_then(|above| head.get(above));
 
-    let above = place.checked_sub(1).and_then(|above| head.get(above)).map(|row| vec![row.number]);
-    above.into_iter().chain([Vec::new()]).find_map(|header_rows| {
+    // The signed table had the row above as its header, or else no header.
+    let header_choices = row_above.map(|row| vec![row.number]).into_iter().chain([Vec::new()]);
+    for header_rows in header_choices {
         let mut schema = table.schema();
         schema.columns.clear();
         schema.dialect.header_rows = Some(header_rows);
         schema.dialect.unit_row = None;
-        schema.dialect.first_row = head.get(place).map(|row| row.number);
-        let tables = read_input(file, hint, &[schema]).ok()?;
-        let reread = tables.first().filter(|reread| is_same_row(reread.row(0), first))?;
-        renamed(reread, outline)
-    })
+        schema.dialect.first_row = first_row;
+
+        let Ok(tables) = read_input(file, hint, &[schema]) else { continue };
+        if let Some(reread) = tables.first()
+            && is_same_row(reread.row(0), signed_row)
+            && let Some(schema) = schema_with_signed_names(reread, outline)
+        {
+            return Some(schema);
+        }
+    }
+    None
+}
+
+/// The first rows of a file may have empty columns that its table lacks.
+fn has_same_non_empty_cells(cells: &[String], signed: &[String]) -> bool {
+    let non_empty = |cells: &[String]| -> Vec<String> {
+        cells.iter().filter(|cell| !cell.trim().is_empty()).cloned().collect()
+    };
+    let cells = non_empty(cells);
+    !cells.is_empty() && is_same_row(cells.iter().map(String::as_str), &non_empty(signed))
 }
 
 /// Returns whether most cells are the signed ones. Only ASCII letters and digits are compared,
@@ -179,25 +202,25 @@ fn is_same_row<'a>(cells: impl Iterator<Item = &'a str>, signed: &[String]) -> b
 }
 
 /// Returns the schema of a table with its columns renamed to the signed names.
-fn renamed(table: &Table, outline: &TableOutline) -> Option<TableSchema> {
+fn schema_with_signed_names(table: &Table, outline: &TableOutline) -> Option<TableSchema> {
     let mut schema = table.schema();
     if schema.columns.len() < outline.columns.len() {
         return None;
     }
     for (column, signed) in schema.columns.iter_mut().zip(&outline.columns) {
-        if cut(&column.name) != signed.name {
-            let found = core::mem::replace(&mut column.name, signed.name.clone());
-            column.header.get_or_insert(found);
+        if shorten(&column.name) != signed.name {
+            let name_in_file = core::mem::replace(&mut column.name, signed.name.clone());
+            column.header.get_or_insert(name_in_file);
         }
     }
     Some(schema)
 }
 
-fn other_names(table: &Table, are_kept: bool) -> Warning {
+fn other_names_warning(table: &Table, keeps_signed_names: bool) -> Warning {
     let names: Vec<&str> = table.columns().iter().take(NAMES_LISTED).map(Column::key).collect();
     let more = if table.columns().len() > NAMES_LISTED { ", …" } else { "" };
-    let names = format!("{}{more}", cut(&names.join(", ")));
-    let message = if are_kept {
+    let names = format!("{}{more}", shorten(&names.join(", ")));
+    let message = if keeps_signed_names {
         Sentence {
             swedish: format!(
                 "Tabellen visas med de kolumner som den hade när den delades, men filens kolumner \
@@ -221,8 +244,8 @@ fn other_names(table: &Table, are_kept: bool) -> Warning {
     Warning::from_code(WarningCode::ReadDifferently, message)
 }
 
-fn not_found(outline: &TableOutline) -> Warning {
-    let title = cut(&outline.title);
+fn not_a_table_warning(outline: &TableOutline) -> Warning {
+    let title = shorten(&outline.title);
     let message = Sentence {
         swedish: format!(
             "”{title}” visades som en tabell när filen delades, men är ingen tabell. Filens \

@@ -6,12 +6,10 @@
 use std::ffi::{OsStr, OsString};
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
-use std::os::fd::AsFd as _;
 use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 use std::process::ExitCode;
 
-use dela_files::Draft;
 use dela_os::disk::Disk;
 use dela_os::subprocess::{Role, WorkerExit};
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
@@ -19,7 +17,9 @@ use dela_tables::redaction::{self, Report, Task};
 use dela_tables::{Input, Sentence};
 
 use super::allowance::Allowance;
-use super::contents::{DataFile, crash_refusal, run_worker, serve_confined};
+use super::contents::{
+    DataFile, crash_refusal, run_worker, serve_confined, stdin_as_file, write_task_file,
+};
 use super::{ReadError, Sandbox, on_thread};
 
 /// The most bytes of a report, which has the schemas of all tables.
@@ -38,29 +38,32 @@ fn redact(original: File, bytes: u64, task: &Task, to: &mut dyn Write) -> io::Re
 /// Cuts the report off a worker's output. Returns `None` if it or the file is too large.
 fn take_report(output: &Path) -> io::Result<Option<Report>> {
     let file = File::options().read(true).write(true).open(output)?;
-    let mut length = [0; 4];
-    let end = file.metadata()?.len().checked_sub(4).ok_or(io::ErrorKind::InvalidData)?;
-    file.read_exact_at(&mut length, end)?;
-    let length = u32::from_be_bytes(length);
-    let start = end.checked_sub(length.into()).ok_or(io::ErrorKind::InvalidData)?;
-    if length > REPORT_BYTES_MAX || start > SHARED_FILE_BYTES_MAX {
+    // The output is the redacted file, the report, and the report's length in four bytes.
+    let mut length_field = [0; 4];
+    let report_end = file.metadata()?.len().checked_sub(4).ok_or(io::ErrorKind::InvalidData)?;
+    file.read_exact_at(&mut length_field, report_end)?;
+    let report_bytes = u32::from_be_bytes(length_field);
+    let redacted_bytes =
+        report_end.checked_sub(report_bytes.into()).ok_or(io::ErrorKind::InvalidData)?;
+    if report_bytes > REPORT_BYTES_MAX || redacted_bytes > SHARED_FILE_BYTES_MAX {
         return Ok(None);
     }
-    let mut json = vec![0; length as usize];
-    file.read_exact_at(&mut json, start)?;
-    file.set_len(start)?;
+
+    let mut json = vec![0; report_bytes as usize];
+    file.read_exact_at(&mut json, redacted_bytes)?;
+    file.set_len(redacted_bytes)?;
     Ok(Some(serde_json::from_slice(&json)?))
 }
 
 /// Runs the worker.
 pub fn serve_redaction(mut arguments: impl Iterator<Item = OsString>) -> ExitCode {
     // Before the process is confined, after which it can open no file.
-    let mut open = || {
-        let json = std::fs::read(arguments.next().unwrap_or_default())?;
-        let order: (Task, Allowance) = serde_json::from_slice(&json)?;
-        io::Result::Ok((order, File::from(io::stdin().as_fd().try_clone_to_owned()?)))
+    let task_path = arguments.next().unwrap_or_default();
+    let Ok(json) = std::fs::read(task_path) else { return ExitCode::FAILURE };
+    let Ok((task, allowance)) = serde_json::from_slice::<(Task, Allowance)>(&json) else {
+        return ExitCode::FAILURE;
     };
-    let Ok(((task, allowance), original)) = open() else { return ExitCode::FAILURE };
+    let Ok(original) = stdin_as_file() else { return ExitCode::FAILURE };
     serve_confined(allowance, |to| redact(original, allowance.file_bytes, &task, to))
 }
 
@@ -79,11 +82,9 @@ impl Sandbox {
         let output = File::create(to).map_err(not_started)?;
 
         let death = if let Some(program) = self.program {
-            let note = Draft::beside(to).map_err(not_started)?;
-            let json = serde_json::to_vec(&(task, allowance))
-                .map_err(|error| not_started(error.into()))?;
-            std::fs::write(note.path(), json).map_err(not_started)?;
-            run_worker(program, Role::Redactor, &[OsStr::new(note.path())], (input, output)).await?
+            let task_file = write_task_file(&(task, allowance), to).map_err(not_started)?;
+            let arguments = [OsStr::new(task_file.path())];
+            run_worker(program, Role::Redactor, &arguments, (input, output)).await?
         } else {
             let task = task.clone();
             let work =

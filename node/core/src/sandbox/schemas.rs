@@ -26,7 +26,9 @@ pub(super) fn read(
         Instructions::Supplied(schemas) => {
             Ok(with_notices(read_input(file, hint, schemas)?, schemas))
         }
-        Instructions::Carried(schemas) => Ok(with_notices(carried(file, hint, schemas)?, schemas)),
+        Instructions::Carried(schemas) => {
+            Ok(with_notices(read_by_carried_schemas(file, hint, schemas)?, schemas))
+        }
         Instructions::Outlined(outlines) => outlined::read(file, hint, outlines),
         Instructions::Signed(schemas) => {
             let mut tables = read_input(file, hint, schemas)?;
@@ -57,7 +59,7 @@ fn with_notices(mut tables: Vec<Table>, schemas: &[TableSchema]) -> Vec<Table> {
 }
 
 /// Reads a new edition by the confirmed schemas of an earlier one.
-fn carried(
+fn read_by_carried_schemas(
     file: &Input<'_>,
     hint: Hint<'_>,
     old: &[TableSchema],
@@ -70,52 +72,56 @@ fn carried(
         .map(|(new, old)| skips_data(new, old) || takes_notes(new, old))
         .collect();
     if moved.contains(&true) {
+        // This frees the memory before the file is read again.
         drop(tables);
         tables = with_inferred_rows(file, hint, old, &moved)?;
     }
 
-    let misfits = |table: &Table| -> Vec<Warning> {
-        table
-            .warnings()
-            .iter()
-            .filter(|warning| warning.is(WarningCode::SchemaMisfit))
-            .cloned()
-            .collect()
-    };
-    let misfits_by_table: Vec<Vec<Warning>> = tables.iter().map(misfits).collect();
+    let misfits_by_table: Vec<Vec<Warning>> = tables.iter().map(misfit_warnings).collect();
     if misfits_by_table.iter().all(Vec::is_empty) {
         return Ok(tables);
     }
 
-    let revised =
-        tables.iter().zip(&misfits_by_table).enumerate().map(|(index, (table, misfits))| {
-            let mut schema = table.schema();
-            if misfits.is_empty() {
-                return schema;
-            }
-            // With most columns gone, the old layout does not apply to this file either.
-            if old.get(index).is_none_or(|old| !has_most_columns(table, old)) {
-                schema = TableSchema::default();
-                table.source().clone_into(&mut schema.source);
-            }
-            schema.status = Status::Inferred;
-            schema.chart = ChartChoice::None;
-            schema
+    let mut revised = Vec::new();
+    for (index, (table, misfits)) in tables.iter().zip(&misfits_by_table).enumerate() {
+        revised.push(if misfits.is_empty() {
+            table.schema()
+        } else {
+            unconfirmed_schema(table, old.get(index))
         });
-    let revised: Vec<TableSchema> = revised.collect();
-
+    }
     drop(tables);
+
     let mut tables = read_input(file, hint, &revised)?;
-    for (table, mut warnings) in
-        tables.iter_mut().zip(misfits_by_table).filter(|(_, misfits)| !misfits.is_empty())
-    {
-        warnings.insert(0, no_longer_fits());
-        let others =
-            table.warnings().iter().filter(|warning| !warning.is(WarningCode::SchemaMisfit));
-        warnings.extend(others.cloned());
-        table.set_warnings(warnings);
+    for (table, mut misfits) in tables.iter_mut().zip(misfits_by_table) {
+        if !misfits.is_empty() {
+            misfits.insert(0, no_longer_fits_warning());
+            outlined::replace_misfit_warnings(table, misfits);
+        }
     }
     Ok(tables)
+}
+
+fn misfit_warnings(table: &Table) -> Vec<Warning> {
+    table
+        .warnings()
+        .iter()
+        .filter(|warning| warning.is(WarningCode::SchemaMisfit))
+        .cloned()
+        .collect()
+}
+
+/// Returns the schema for a table that no longer fits its `old` one.
+fn unconfirmed_schema(table: &Table, old: Option<&TableSchema>) -> TableSchema {
+    let mut schema = table.schema();
+    // With most columns gone, the old layout does not apply to this file either.
+    if old.is_none_or(|old| !has_most_columns(table, old)) {
+        schema = TableSchema::default();
+        table.source().clone_into(&mut schema.source);
+    }
+    schema.status = Status::Inferred;
+    schema.chart = ChartChoice::None;
+    schema
 }
 
 /// A title with a period describes only the edition that it was written for.
@@ -129,7 +135,8 @@ fn without_dated_title(schema: &TableSchema) -> TableSchema {
 
 /// Returns whether an earlier edition's rows of units or notes hold data in this one.
 fn skips_data(table: &Table, old: &TableSchema) -> bool {
-    let skips = |warnings: &[Warning]| warnings.iter().any(|one| one.is(WarningCode::RowsSkipped));
+    let skips =
+        |warnings: &[Warning]| warnings.iter().any(|warning| warning.is(WarningCode::RowsSkipped));
     // Release 0.2.0 counted the rows below the table without recording their label.
     let is_unlabelled =
         || old.dialect.footer_label.is_none() && table.schema().dialect.footer_label.is_some();
@@ -138,8 +145,9 @@ fn skips_data(table: &Table, old: &TableSchema) -> bool {
 
 /// Returns whether notes have appeared where an earlier edition had data.
 fn takes_notes(table: &Table, old: &TableSchema) -> bool {
-    let takes =
-        |warnings: &[Warning]| warnings.iter().any(|one| one.is(WarningCode::FooterGuessed));
+    let takes = |warnings: &[Warning]| {
+        warnings.iter().any(|warning| warning.is(WarningCode::FooterGuessed))
+    };
     old.status == Status::Confirmed && takes(table.warnings()) && !takes(&old.warnings)
 }
 
@@ -152,12 +160,12 @@ fn with_inferred_rows(
 ) -> Result<Vec<Table>, Unreadable> {
     let mut schemas = old.to_vec();
     for (schema, _) in schemas.iter_mut().zip(moved).filter(|(_, moved)| **moved) {
-        let rows = &mut schema.dialect;
-        rows.header_rows = None;
-        rows.unit_row = None;
-        rows.first_row = None;
-        rows.footer_rows = None;
-        rows.range = None;
+        let dialect = &mut schema.dialect;
+        dialect.header_rows = None;
+        dialect.unit_row = None;
+        dialect.first_row = None;
+        dialect.footer_rows = None;
+        dialect.range = None;
     }
 
     let mut tables = read_input(file, hint, &schemas)?;
@@ -178,7 +186,7 @@ fn has_most_columns(table: &Table, schema: &TableSchema) -> bool {
     present.count() * 2 > schema.columns.len()
 }
 
-fn no_longer_fits() -> Warning {
+fn no_longer_fits_warning() -> Warning {
     let message = Sentence {
         swedish: "Filen har en annan uppställning än den som utgivaren bekräftade för en tidigare \
                   utgåva. Inget diagram visas förrän utgivaren har granskat den."
@@ -193,24 +201,26 @@ fn no_longer_fits() -> Warning {
 /// Returns the schema to sign for these tables, and whether all of them fit in it.
 pub(super) fn describe(tables: &[Table]) -> (EditionSchema, bool) {
     let mut schema = EditionSchema::default();
-    let mut room = SCHEMA_BYTES_MAX;
+    let mut room_bytes = SCHEMA_BYTES_MAX;
     let chart = tables.first().and_then(Table::default_chart);
-    schema.chart = chart.filter(|chart| size(chart) <= CHART_BYTES_MAX);
+    schema.chart = chart.filter(|chart| json_bytes(chart) <= CHART_BYTES_MAX);
     for table in tables {
         let described = table.schema();
-        let Some(left) = room.checked_sub(size(&described)) else { return (schema, false) };
-        room = left;
+        let Some(remaining) = room_bytes.checked_sub(json_bytes(&described)) else {
+            return (schema, false);
+        };
+        room_bytes = remaining;
         schema.tables.push(described);
     }
     (schema, true)
 }
 
-fn size(value: &impl serde::Serialize) -> usize {
+fn json_bytes(value: &impl serde::Serialize) -> usize {
     serde_json::to_vec(value).map_or(usize::MAX, |json| json.len())
 }
 
 /// Returns the key to store the tables under, and the schema to keep with them.
-pub(super) fn outcome(
+pub(super) fn key_and_schema(
     how: &Instructions,
     schema: EditionSchema,
     is_complete: bool,

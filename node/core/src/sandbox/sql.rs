@@ -9,6 +9,7 @@
 use std::io::{self, Write as _};
 use std::ops::Range;
 use std::os::fd::OwnedFd;
+use std::os::unix::net::UnixStream;
 use std::path::Path;
 use std::process::{ExitCode, Stdio};
 use std::sync::Arc;
@@ -81,7 +82,7 @@ pub fn serve_staged_sql(engine: StagedEngine) -> ExitCode {
 }
 
 fn run_worker(engine: impl FnOnce(&str, &[(String, TableFile)]) -> Staged) -> ExitCode {
-    std::panic::set_hook(Box::new(worker::end));
+    std::panic::set_hook(Box::new(worker::exit_on_panic));
     match serve(engine) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) if error.kind() == io::ErrorKind::InvalidData => EXIT_DAMAGED.into(),
@@ -98,15 +99,21 @@ fn serve(engine: impl FnOnce(&str, &[(String, TableFile)]) -> Staged) -> io::Res
         serde_json::from_reader(io::stdin().lock())?;
 
     confine(Limits { memory_bytes, processor_seconds })?;
-    let open = |((name, range, copies), file)| {
-        Ok((name, TableFile::open(Arc::<CheckedFile>::clone(file), range)?.with_copies(copies)))
-    };
-    let result =
-        engine(&sql, &tables.into_iter().zip(&files).map(open).collect::<io::Result<Vec<_>>>()?);
+    let mut opened_tables = Vec::new();
+    for ((name, rows, copies), file) in tables.into_iter().zip(&files) {
+        let table = TableFile::open(Arc::<CheckedFile>::clone(file), rows)?.with_copies(copies);
+        opened_tables.push((name, table));
+    }
+    let result = engine(&sql, &opened_tables);
+    drop(opened_tables);
     if files.iter().any(|file| file.is_damaged()) {
         return Err(Damaged::Content.into());
     }
 
+    write_output(result)
+}
+
+fn write_output(result: Staged) -> io::Result<()> {
     let mut out = io::BufWriter::new(io::stdout().lock());
     match result {
         Err(error) => serde_json::to_writer(&mut out, &Head::Err(error))?,
@@ -125,28 +132,38 @@ fn serve(engine: impl FnOnce(&str, &[(String, TableFile)]) -> Staged) -> io::Res
 /// Reads the output of a worker, which may have ended at any point. Returns `None` unless it has a
 /// whole result or a refusal.
 fn read_output(output: Vec<u8>) -> Result<Option<(TableFile, Report)>, SqlFailure> {
-    let line = output.split(|byte| *byte == b'\n').next().unwrap_or_default();
-    let Ok(head) = serde_json::from_slice::<Head>(line) else { return Ok(None) };
+    // The output is a line of JSON, the encoded table, and then the warnings about joins.
+    let head_line = output.split(|byte| *byte == b'\n').next().unwrap_or_default();
+    let Ok(head) = serde_json::from_slice::<Head>(head_line) else { return Ok(None) };
     let (mut report, table_bytes) = head?;
 
-    let start = line.len() as u64 + 1;
-    let end = start.saturating_add(table_bytes);
-    let Some(rest) = usize::try_from(end).ok().and_then(|end| output.get(end..)) else {
+    let table_start = head_line.len() as u64 + 1;
+    let table_end = table_start.saturating_add(table_bytes);
+    let Some(join_warnings_json) =
+        usize::try_from(table_end).ok().and_then(|table_end| output.get(table_end..))
+    else {
         return Ok(None);
     };
 
-    let about_joins = serde_json::from_slice(rest).unwrap_or_else(|_| vec![joins_not_checked()]);
-    report.warnings.extend(about_joins.into_iter().map(|warning| (None, warning)));
-    Ok(Some((TableFile::open(Arc::new(output), start..end)?, report)))
+    let join_warnings =
+        serde_json::from_slice(join_warnings_json).unwrap_or_else(|_| vec![joins_not_checked()]);
+    report.warnings.extend(join_warnings.into_iter().map(|warning| (None, warning)));
+    Ok(Some((TableFile::open(Arc::new(output), table_start..table_end)?, report)))
 }
 
 fn file_of(table: &TableFile) -> io::Result<&CheckedFile> {
-    table
-        .place()
-        .0
-        .as_any()
-        .and_then(|it| it.downcast_ref())
-        .ok_or_else(|| io::Error::other("the table is not in a file"))
+    let (storage, _) = table.place();
+    let file = storage.as_any().and_then(|storage| storage.downcast_ref());
+    file.ok_or_else(|| io::Error::other("the table is not in a file"))
+}
+
+/// Returns the node's and the worker's end of a socket that holds the descriptors of the tables' files.
+fn socket_with_descriptors(tables: &[(String, TableFile)]) -> io::Result<(UnixStream, UnixStream)> {
+    let (socket, worker_socket) = UnixStream::pair()?;
+    let files = tables.iter().map(|(_, table)| file_of(table).map(CheckedFile::file));
+    descriptors::send(&socket, &files.collect::<io::Result<Vec<_>>>()?)?;
+    socket.set_nonblocking(true)?;
+    Ok((socket, worker_socket))
 }
 
 impl Sandbox {
@@ -158,18 +175,14 @@ impl Sandbox {
         limits: Limits,
     ) -> Result<(TableFile, Report), SqlFailure> {
         let Limits { memory_bytes, processor_seconds } = limits;
-        let (ours, theirs) = std::os::unix::net::UnixStream::pair()?;
-        let files = tables.iter().map(|(_, table)| file_of(table).map(CheckedFile::file));
-        descriptors::send(&ours, &files.collect::<io::Result<Vec<_>>>()?)?;
-        ours.set_nonblocking(true)?;
-
-        let mut child =
-            tokio::process::Command::from(self.program.ok_or(SqlFailure::Off)?.command(Role::Sql)?)
-                .kill_on_drop(true)
-                .stdin(OwnedFd::from(theirs))
-                .stdout(Stdio::piped())
-                .stderr(Stdio::piped())
-                .spawn()?;
+        let (socket, worker_socket) = socket_with_descriptors(&tables)?;
+        let program = self.program.ok_or(SqlFailure::Off)?;
+        let mut child = tokio::process::Command::from(program.command(Role::Sql)?)
+            .kill_on_drop(true)
+            .stdin(OwnedFd::from(worker_socket))
+            .stdout(Stdio::piped())
+            .stderr(Stdio::piped())
+            .spawn()?;
 
         let places = tables
             .iter()
@@ -179,17 +192,17 @@ impl Sandbox {
         let stdout = child.stdout.take();
         let mut output = Vec::new();
         let exchange = async {
-            tokio::net::UnixStream::from_std(ours)?.write_all(&serde_json::to_vec(&task)?).await?;
-            stdout
-                .ok_or(io::ErrorKind::BrokenPipe)?
-                .take(OUTPUT_BYTES_MAX)
-                .read_to_end(&mut output)
-                .await
+            let task_json = serde_json::to_vec(&task)?;
+            // The socket is closed after the task, which ends the worker's input.
+            tokio::net::UnixStream::from_std(socket)?.write_all(&task_json).await?;
+            let stdout = stdout.ok_or(io::ErrorKind::BrokenPipe)?;
+            stdout.take(OUTPUT_BYTES_MAX).read_to_end(&mut output).await
         };
 
         let run = async { (tokio::join!(exchange, said(&mut child)), child.wait().await) };
-        let patience = Duration::from_secs(processor_seconds).saturating_mul(SLOWDOWN_MAX);
-        let Ok(((read, stderr), status)) = tokio::time::timeout(patience, run).await else {
+        let time_limit = Duration::from_secs(processor_seconds).saturating_mul(SLOWDOWN_MAX);
+        let Ok(((exchanged, stderr), status)) = tokio::time::timeout(time_limit, run).await else {
+            // The result may be complete even though the checks of its joins are not.
             return read_output(output)?.ok_or(SqlFailure::Busy);
         };
 
@@ -201,31 +214,34 @@ impl Sandbox {
             return Err(io::Error::from(Damaged::Content).into());
         }
         if status.success() {
-            read?;
+            exchanged?;
         }
         read_output(output)?
-            .ok_or_else(|| explain(WorkerExit::of(status, &stderr), &stderr, limits))
+            .ok_or_else(|| explain_crash(WorkerExit::of(status, &stderr), &stderr, limits))
     }
 }
 
-fn explain(death: WorkerExit, said: &str, limits: Limits) -> SqlFailure {
-    let size = limits.memory_bytes >> 20;
+fn explain_crash(death: WorkerExit, stderr: &str, limits: Limits) -> SqlFailure {
+    let memory_mib = limits.memory_bytes >> 20;
     let seconds = limits.processor_seconds;
     // Arrow panics if it cannot allocate a buffer.
-    let death = if said.contains("alloc") { WorkerExit::Memory } else { death };
+    let death = if stderr.contains("alloc") { WorkerExit::Memory } else { death };
     let [swedish, english] = match death {
         WorkerExit::Depth => return SqlError::too_deep().into(),
         WorkerExit::Killed => return SqlFailure::Busy,
         WorkerExit::Memory => [
-            format!("Frågan kräver mer än {size} MiB minne."),
-            format!("the query needs more than {size} MiB of memory"),
+            format!("Frågan kräver mer än {memory_mib} MiB minne."),
+            format!("the query needs more than {memory_mib} MiB of memory"),
         ],
         WorkerExit::Work => [
             format!("Frågan kräver mer än {seconds} s processortid."),
             format!("the query needs more than {seconds} s of CPU time"),
         ],
         WorkerExit::Bug => {
-            tracing::info!(said, "the SQL engine crashed on a query; the node is unaffected");
+            tracing::info!(
+                said = stderr,
+                "the SQL engine crashed on a query; the node is unaffected"
+            );
             ["SQL-motorn klarade inte frågan.", "the SQL engine failed on this query"]
                 .map(str::to_owned)
         }

@@ -59,27 +59,32 @@ pub(crate) struct TableHints {
 impl StatisticsTask {
     /// Runs the task on `input`, of which `first_bytes` are the first document.
     fn run(&self, input: &[u8], first_bytes: usize, to: &mut dyn Write) -> io::Result<()> {
-        let Some((first, second)) = input.split_at_checked(first_bytes) else { return Ok(()) };
-        let plan = |selection: &TableSelection| {
-            Plan::with_counts(first, selection.cells_max, &selection.counts)
+        let Some((document, second_document)) = input.split_at_checked(first_bytes) else {
+            return Ok(());
         };
-        let identity = |hints: &TableHints| Identity::new(first, &hints.title, &hints.ids);
+        let plan = |selection: &TableSelection| {
+            Plan::with_counts(document, selection.cells_max, &selection.counts)
+        };
+        let identity = |hints: &TableHints| Identity::new(document, &hints.title, &hints.ids);
         match self {
-            Self::Limits => reply(to, Some(ServerLimits::parse(first))),
-            Self::IsDescription => reply(to, Some(pxweb::is_description(first))),
-            Self::CountingQueries => {
-                reply(to, Plan::with_counts(first, 1, &[]).map(|_| pxweb::counting_queries(first)))
-            }
-            Self::Count(query) => reply(to, pxweb::count_values(first, *query, second)),
+            Self::Limits => reply(to, Some(ServerLimits::parse(document))),
+            Self::IsDescription => reply(to, Some(pxweb::is_description(document))),
+            Self::CountingQueries => reply(
+                to,
+                Plan::with_counts(document, 1, &[]).map(|_| pxweb::counting_queries(document)),
+            ),
+            Self::Count(query) => reply(to, pxweb::count_values(document, *query, second_document)),
             Self::Cells(selection) => reply(to, plan(selection).map(|plan| plan.table_cells())),
             Self::Query(selection) => reply(to, plan(selection).map(|plan| plan.question())),
             Self::File(selection, address) => {
-                let file = plan(selection).and_then(|plan| plan.file(second, address));
+                let file = plan(selection).and_then(|plan| plan.file(second_document, address));
                 to.write_all(&file.unwrap_or_default())
             }
             Self::Leads(hints) => reply(to, Some(identity(hints).leads())),
-            Self::SearchHits => reply(to, Some(pxweb::search_hits(first))),
-            Self::Compare(hints, id) => reply(to, Some(identity(hints).compare(id, second))),
+            Self::SearchHits => reply(to, Some(pxweb::search_hits(document))),
+            Self::Compare(hints, id) => {
+                reply(to, Some(identity(hints).compare(id, second_document)))
+            }
         }
     }
 }
@@ -106,18 +111,21 @@ impl Sandbox {
         to: &Path,
     ) -> Result<bool, ReadError> {
         let not_started = ReadError::NotStarted;
-        let open = || Ok((File::open(file)?, File::create(to)?));
-        let (input, mut output) = open().map_err(not_started)?;
+        let input = File::open(file).map_err(not_started)?;
+        let mut output = File::create(to).map_err(not_started)?;
+
         if let Some(program) = self.program {
             let argument = serde_json::to_string(&(task, first_bytes));
             let arguments = [argument.map_err(io::Error::other).map_err(not_started)?];
-            let role = Role::StatisticsReader;
-            if run_worker(program, role, &arguments, (input, output)).await?.is_some() {
+            let crash =
+                run_worker(program, Role::StatisticsReader, &arguments, (input, output)).await?;
+            if crash.is_some() {
                 return Ok(false);
             }
         } else {
             run_on_thread(input, move |bytes| task.run(&bytes, first_bytes, &mut output)).await?;
         }
-        Ok(to.metadata().map_err(not_started)?.len() > 0)
+        let has_result = to.metadata().map_err(not_started)?.len() > 0;
+        Ok(has_result)
     }
 }

@@ -27,19 +27,20 @@ pub(crate) fn read<T: DeserializeOwned>(
     file: &CheckedFile,
     bytes_max: u64,
 ) -> io::Result<(T, u64)> {
-    let end = file.content_bytes().checked_sub(LENGTH_BYTES).ok_or(io::ErrorKind::InvalidData)?;
+    let trailer_end =
+        file.content_bytes().checked_sub(LENGTH_BYTES).ok_or(io::ErrorKind::InvalidData)?;
     let mut length = [0; 8];
-    file.read_at(end, &mut length)?;
+    file.read_at(trailer_end, &mut length)?;
     let length = u64::from_be_bytes(length);
-    let start = end.checked_sub(length).ok_or(io::ErrorKind::InvalidData)?;
+    let trailer_start = trailer_end.checked_sub(length).ok_or(io::ErrorKind::InvalidData)?;
     if length > bytes_max {
         return Err(io::ErrorKind::FileTooLarge.into());
     }
 
     let length = usize::try_from(length).ok();
     let mut json = vec![0; length.ok_or(io::ErrorKind::FileTooLarge)?];
-    file.read_at(start, &mut json)?;
-    Ok((serde_json::from_slice(&json)?, start))
+    file.read_at(trailer_start, &mut json)?;
+    Ok((serde_json::from_slice(&json)?, trailer_start))
 }
 
 #[cfg(test)]

@@ -17,7 +17,7 @@ use super::frame::{FetchRequest, FetchResponse, FrameKind};
 
 /// Runs the worker that parses catalogues.
 pub fn serve() -> ExitCode {
-    std::panic::set_hook(Box::new(end));
+    std::panic::set_hook(Box::new(exit_on_panic));
     // An error means that the node is gone or broke the protocol, so it cannot be reported.
     Pipes::new().serve().map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS)
 }
@@ -25,7 +25,7 @@ pub fn serve() -> ExitCode {
 /// The panic hook. Exits with its own code before the panic aborts, so that the node can
 /// distinguish a bug from a stack overflow.
 #[expect(clippy::exit, reason = "a panic needs its own exit code")]
-pub(super) fn end(panic: &std::panic::PanicHookInfo<'_>) {
+pub(super) fn exit_on_panic(panic: &std::panic::PanicHookInfo<'_>) {
     drop(writeln!(io::stderr(), "{panic}"));
     std::process::exit(i32::from(EXIT_PANICKED));
 }
@@ -83,17 +83,17 @@ impl Pipes {
         }
     }
 
-    fn ask(
+    fn fetch_through_node(
         &mut self,
         request: &Request<'_>,
     ) -> io::Result<Result<(Answer, Vec<String>), FetchError>> {
-        let wanted = FetchRequest {
+        let forwarded = FetchRequest {
             address: request.address.to_owned(),
             accept: request.accept.to_owned(),
             bytes_max: request.bytes_max,
             known: request.known.cloned(),
         };
-        self.send(FrameKind::Want, &serde_json::to_vec(&wanted)?)?;
+        self.send(FrameKind::Want, &serde_json::to_vec(&forwarded)?)?;
         self.to.flush()?;
         Ok(match serde_json::from_slice(&self.receive(FrameKind::Answer)?)? {
             FetchResponse::NotModified => Ok((Answer::NotModified, Vec::new())),
@@ -115,7 +115,7 @@ impl Fetch for ProxiedWeb {
     }
 
     fn get_with_links(&self, request: &Request<'_>) -> Result<(Answer, Vec<String>), FetchError> {
-        let answered = self.0.borrow_mut().ask(request);
+        let answered = self.0.borrow_mut().fetch_through_node(request);
         answered.unwrap_or_else(|error| {
             Err(FetchError::Unreachable {
                 address: request.address.to_owned(),
