@@ -19,7 +19,7 @@
 
 use std::collections::BTreeMap;
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -220,7 +220,7 @@ impl Combiner {
     pub fn start_in(&self, tasks: &Tasks) {
         for services in [&self.specifications, &self.multi_file] {
             if services.tasks.set(tasks.clone()).is_ok() {
-                tasks.spawn_cancellable("combined table upkeep", Arc::clone(services).follow());
+                tasks.spawn_cancellable("combined table upkeep", Arc::clone(services).run_upkeep());
                 if services.pool == Pool::Specifications {
                     tasks.spawn_cancellable("missing records", services.index.clone().watch_gaps());
                 }
@@ -242,6 +242,8 @@ impl Combiner {
         if let Some(table) = self.current(specification) {
             return Ok(Some(table));
         }
+
+        // The last version answers while the background task builds the next one.
         let id = TableId::Specification(specification.id);
         let entry = self.specifications.entries.lock().get(&id).cloned();
         self.specifications.wake.notify_one();
@@ -299,8 +301,8 @@ impl Combiner {
         if let Some(merged) = self.current_files(table) {
             return Ok(Some(merged.state_hash()));
         }
-        let own = plan::own_columns(&self.multi_file.index, table)?;
-        Ok(own.map(|own| own.state_hash))
+        let columns = plan::columns_of_state(&self.multi_file.index, table)?;
+        Ok(columns.map(|columns| columns.state_hash))
     }
 
     /// Returns the columns that some files of a table lack, each with those files. It reads the disk,
@@ -310,8 +312,8 @@ impl Combiner {
         table: &MultiFileTable,
     ) -> Result<Vec<(String, Vec<String>)>, IndexError> {
         let plan = plan::Plan::update(&self.multi_file.index, table.into(), None, None)?;
-        let own = plan.and_then(|(plan, _)| plan.own_columns.clone());
-        Ok(own.map_or_default(|own| own.incomplete_columns()))
+        let columns = plan.and_then(|(plan, _)| plan.own_columns.clone());
+        Ok(columns.map_or_default(|columns| columns.incomplete_columns()))
     }
 
     /// Reports how a file follows a definition: first its main table, whatever its columns, and
@@ -325,30 +327,17 @@ impl Combiner {
         let tables = file.open_tables()?;
         let files = publisher.files();
         files.demand_room(tables.metadata()?.len()).map_err(|_| CombineError::NoRoom)?;
+
         let output = files.draft();
-        publisher
-            .readers()
-            .conform(&Task::UsableAndMain(definition.clone()), tables, output.path())
-            .await?;
-        blocking(move || {
-            let (outcomes, _) = read_outcomes(output.path())?;
-            let mut reports = Vec::new();
-            for outcome in outcomes {
-                match outcome {
-                    TableOutcome::Conformed { report, .. } => reports.push(*report),
-                    TableOutcome::TooLarge => return Err(CombineError::TooLarge),
-                    TableOutcome::OtherColumns | TableOutcome::Unreadable => {}
-                }
-            }
-            Ok(reports)
-        })
-        .await
+        let task = Task::UsableAndMain(definition.clone());
+        publisher.readers().conform(&task, tables, output.path()).await?;
+        blocking(move || read_reports(output.path())).await
     }
 
     /// Returns the figures for the metrics, of both pools together.
     pub fn figures(&self) -> CombinedFigures {
         let pools = [&self.specifications, &self.multi_file];
-        let entries: Vec<_> = pools.iter().flat_map(|pool| pool.by_last_use()).collect();
+        let entries: Vec<_> = pools.iter().flat_map(|pool| pool.tables_by_last_use()).collect();
         let total = |counter: fn(&Services) -> &AtomicU64| {
             pools.iter().map(|pool| counter(pool).load(Ordering::Relaxed)).sum()
         };
@@ -409,19 +398,19 @@ impl Services {
     /// has.
     async fn table(self: &Arc<Self>, id: TableId) -> Result<Arc<CombinedTable>, CombineError> {
         let entry = self.entry(id);
-        let until = Instant::now() + WAIT_MAX;
-        let work = async {
+        let files_deadline = Instant::now() + WAIT_MAX;
+        let build = async {
             loop {
                 entry.mark_used();
-                let goal =
-                    if Instant::now() < until { UpdateGoal::Settled } else { UpdateGoal::Now };
+                let may_wait_for_files = Instant::now() < files_deadline;
+                let goal = if may_wait_for_files { UpdateGoal::Settled } else { UpdateGoal::Now };
                 if let Some(table) = self.advance(&entry, goal).await? {
                     return Ok(table);
                 }
-                timeout_at(until, entry.parts.attempted()).await.ok();
+                timeout_at(files_deadline, entry.parts.attempted()).await.ok();
             }
         };
-        timeout(REQUEST_MAX, work).await.unwrap_or(Err(CombineError::Building))
+        timeout(REQUEST_MAX, build).await.unwrap_or(Err(CombineError::Building))
     }
 
     fn tasks(&self) -> &Tasks {
@@ -441,8 +430,10 @@ impl Services {
     ) -> Result<Option<Arc<CombinedTable>>, CombineError> {
         let mut state = Arc::clone(&entry.state).lock_owned().await;
         let services = Arc::clone(self);
-        let this = Arc::clone(entry);
-        let prepare = move || this.prepare(&services, &mut state, goal).map(|step| (step, state));
+        let prepared_entry = Arc::clone(entry);
+        // The lock on the state moves to the blocking thread and back.
+        let prepare =
+            move || prepared_entry.prepare(&services, &mut state, goal).map(|step| (step, state));
         let (step, mut state) = blocking(prepare).await?;
         let chosen = match step {
             UpdateStep::Ready(table) => return Ok(Some(table)),
@@ -450,17 +441,31 @@ impl Services {
             UpdateStep::Merge(chosen) => *chosen,
         };
 
-        let turn = Arc::clone(&self.merging).lock_owned().await;
+        let merge_lock = Arc::clone(&self.merging).lock_owned().await;
         let services = Arc::clone(self);
-        let this = Arc::clone(entry);
+        let merged_entry = Arc::clone(entry);
         blocking(move || {
             // The closure owns the lock, because a merge continues even if the request is
             // cancelled.
-            let _turn = turn;
-            this.merge(&services, &mut state, chosen)
+            let _merge_lock = merge_lock;
+            merged_entry.merge(&services, &mut state, chosen)
         })
         .await
     }
+}
+
+/// Returns the reports of the tables that a worker has conformed.
+fn read_reports(worker_output: &Path) -> Result<Vec<Report>, CombineError> {
+    let (outcomes, _) = read_outcomes(worker_output)?;
+    let mut reports = Vec::new();
+    for outcome in outcomes {
+        match outcome {
+            TableOutcome::Conformed { report, .. } => reports.push(*report),
+            TableOutcome::TooLarge => return Err(CombineError::TooLarge),
+            TableOutcome::OtherColumns | TableOutcome::Unreadable => {}
+        }
+    }
+    Ok(reports)
 }
 
 fn hash_of(value: &impl Serialize) -> blake3::Hash {

@@ -71,6 +71,22 @@ struct Candidate<'a> {
     period: Option<(&'a str, &'a str)>,
 }
 
+impl Candidate<'_> {
+    /// Returns whether both have periods, and those do not overlap.
+    fn is_apart_from(&self, other: &Self) -> bool {
+        let Some((first, last)) = self.period else { return false };
+        let Some((other_first, other_last)) = other.period else { return false };
+        last < other_first || other_last < first
+    }
+
+    /// Returns whether its period is within that of `other`, or either has none.
+    fn may_be_within(&self, other: &Self) -> bool {
+        let Some((first, last)) = self.period else { return true };
+        let Some((other_first, other_last)) = other.period else { return true };
+        other_first <= first && last <= other_last
+    }
+}
+
 /// The reason why a candidate is left out.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 struct Repeated<'a> {
@@ -112,6 +128,19 @@ struct ConformedTable<'a> {
     table: &'a PartTable,
 }
 
+impl<'a> ConformedTable<'a> {
+    fn candidate(self) -> Candidate<'a> {
+        let Self { file, table, .. } = self;
+        Candidate {
+            name: &file.name,
+            day: file.issued_at.as_millis() / DAY_MILLISECONDS,
+            rows: table.report.rows,
+            digest: u128::from_le_bytes(table.profile.digest),
+            period: table.report.period.as_ref().map(|(first, last)| (&**first, &**last)),
+        }
+    }
+}
+
 /// The files of one dataset, grouped by their outcome.
 #[derive(Default)]
 struct FilesByOutcome<'a> {
@@ -124,7 +153,7 @@ struct FilesByOutcome<'a> {
 impl<'a> FilesByOutcome<'a> {
     /// Divides a dataset's files into conformed tables and absent files, each with its reason.
     fn of(plan: &Plan, files: &[&'a PlannedFile], outcomes: &'a HashMap<Hash, Outcome>) -> Self {
-        let mut sorted = Self::default();
+        let mut grouped = Self::default();
         for &file in files {
             let is_meant_as_table = plan.own_columns.is_some() || format_rank(&file.name).is_some();
             let reason = match (file.content, outcomes.get(&file.key)) {
@@ -132,80 +161,68 @@ impl<'a> FilesByOutcome<'a> {
                 (Content::NoTable, _) => Absence::NoFile,
                 (Content::OtherColumns, _) => Absence::OtherColumns,
                 _ if !plan.wanted.contains(&file.key) => Absence::TooLarge,
-                (Content::Tables(signed), Some(Ok(part))) => {
-                    sorted.add_part(file, part, signed);
+                (Content::Tables(signed_tables), Some(Ok(part))) => {
+                    grouped.add_part(file, part, signed_tables);
                     continue;
                 }
                 (_, Some(Err(reason))) => *reason,
                 (_, None) => Absence::Pending,
             };
-            sorted.absent.push((file, reason));
+            grouped.absent.push((file, reason));
         }
-        sorted
+        grouped
     }
 
     /// Returns for each conformed table whether it repeats others. `are_parts` is set if somebody has
     /// said that the files are parts of one table.
-    fn repeated(&self, are_parts: bool) -> Vec<Option<Repeated<'a>>> {
-        let candidates =
-            self.conformed.iter().map(|&ConformedTable { file, table, .. }| Candidate {
-                name: &file.name,
-                day: file.issued_at.as_millis() / DAY_MILLISECONDS,
-                rows: table.report.rows,
-                digest: u128::from_le_bytes(table.profile.digest),
-                period: table.report.period.as_ref().map(|(first, last)| (&**first, &**last)),
-            });
-        let candidates: Vec<_> = candidates.collect();
-        let mut verdicts = repeated(&candidates);
+    fn repeats(&self, are_parts: bool) -> Vec<Option<Repeated<'a>>> {
+        let candidates: Vec<_> = self.conformed.iter().map(|table| table.candidate()).collect();
+        let mut verdicts = find_repeats(&candidates);
         mark_contained(self, &mut verdicts);
 
         // Two months may have the same rents. Equal parts are copies only if their dates show it.
-        for (table, verdict) in candidates.iter().zip(&mut verdicts) {
-            let may_be_chance = are_parts && (table.period.is_none() || table.rows < COPY_ROWS_MIN);
-            verdict.take_if(|Repeated { same_as, .. }| {
-                let is_other_format = *same_as != table.name && stem(same_as) == stem(table.name);
-                let is_equal =
-                    |other: &Candidate<'_>| other.name == *same_as && other.digest == table.digest;
-                may_be_chance
-                    && !is_other_format
-                    && candidates.iter().filter(|other| !core::ptr::eq(*other, table)).any(is_equal)
-            });
+        if are_parts {
+            for (table, verdict) in candidates.iter().zip(&mut verdicts) {
+                verdict.take_if(|repeated| {
+                    may_be_equal_by_chance(table, repeated.same_as, &candidates)
+                });
+            }
         }
         verdicts
     }
 
-    /// Adds at most the `signed` number of tables, by which the plan has applied its limit.
-    fn add_part(&mut self, file: &'a PlannedFile, part: &'a Part, signed: usize) {
-        let tables = || part.tables.iter().enumerate();
-        let mut conformed =
-            tables().filter_map(|(index, table)| Some((index, table.as_ref().ok()?)));
-        let before = self.conformed.len();
-        for (index, table) in conformed.by_ref().take(signed) {
+    /// Adds at most `signed_tables` tables, the number by which the plan has applied its limit.
+    fn add_part(&mut self, file: &'a PlannedFile, part: &'a Part, signed_tables: usize) {
+        let mut has_rows = false;
+
+        let mut conformed = part.conformed_tables();
+        for (index, table) in conformed.by_ref().take(signed_tables) {
             self.conformed.push(ConformedTable { file, index, part, table });
+            has_rows = true;
         }
-        let has_rows = self.conformed.len() > before;
-        let is_too_large = |table: &Result<PartTable, Absence>| match table {
-            Ok(table) => {
-                table.report.warnings.iter().any(|warning| warning.is(WarningCode::RowsLeftOut))
-            }
-            Err(reason) => *reason == Absence::TooLarge,
-        };
-        let lacks_member =
-            part.tables.iter().any(|table| matches!(table, Err(Absence::Unreadable)));
         let has_unsigned_tables = conformed.next().is_some();
 
-        if has_unsigned_tables || part.tables.iter().any(is_too_large) {
+        if has_unsigned_tables || part.exceeds_limit() {
             self.absent.push((file, Absence::TooLarge));
-        } else if part.tables.is_empty() || lacks_member {
+        } else if part.is_partly_unreadable() {
             self.absent.push((file, Absence::Unreadable));
         } else if !has_rows || file.loses_events {
             self.absent.push((file, Absence::OtherColumns));
         }
 
         if has_rows && !file.loses_events {
-            let others = tables().filter(|(_, table)| matches!(table, Err(Absence::OtherColumns)));
-            self.other_sheets.extend(others.map(|(index, _)| (file, index)));
+            for (index, table) in part.tables.iter().enumerate() {
+                if matches!(table, Err(Absence::OtherColumns)) {
+                    self.other_sheets.push((file, index));
+                }
+            }
         }
+    }
+
+    /// Returns all files. One with several tables occurs once for each.
+    fn files(&self) -> impl Iterator<Item = &'a PlannedFile> {
+        let conformed = self.conformed.iter().map(|conformed| conformed.file);
+        conformed.chain(self.absent.iter().map(|(file, _)| *file))
     }
 }
 
@@ -235,7 +252,7 @@ impl Choice {
                 .any(|file| file.name == *name && matches!(file.content, Content::Tables(_)))
         };
 
-        let mut rest = Vec::new();
+        let mut remaining = Vec::new();
         for file in files {
             let derivation = participant
                 .derived
@@ -248,132 +265,207 @@ impl Choice {
                     table: None,
                     same_as: Some(download.clone()),
                 }),
-                None => rest.push(file),
+                None => remaining.push(file),
             }
         }
-        rest
+        remaining
     }
 
-    fn add_dataset(&mut self, participant: &Participant, sorted: &FilesByOutcome<'_>) {
-        let skipped = |file: &PlannedFile, table, same_as: Option<&str>| SkippedFile {
-            participant: participant.clone(),
-            file: file.name.clone(),
-            table,
-            same_as: same_as.map(str::to_owned),
-        };
-
-        let mut verdicts = sorted.repeated(self.own_columns.is_some());
-        if let Some(own_columns) = &self.own_columns {
-            // A snapshot is no copy of another period's, even if no row has changed.
-            for (ConformedTable { file, .. }, verdict) in sorted.conformed.iter().zip(&mut verdicts)
-            {
-                verdict.take_if(|repeated| {
-                    own_columns.table.snapshot_of(&file.name)
-                        != own_columns.table.snapshot_of(repeated.same_as)
-                });
-            }
+    fn add_dataset(&mut self, participant: &Participant, files: &FilesByOutcome<'_>) {
+        let verdicts = self.repeats_among(files);
+        for name in partial_files(files, &verdicts) {
+            self.add_missing(participant, Some(name), Absence::PartialTable);
+        }
+        let included_names = self.add_conformed(participant, &files.conformed, verdicts);
+        for &(file, sheet) in &files.other_sheets {
+            self.skipped
+                .push(SkippedFile { table: Some(sheet), ..skipped_file(participant, file) });
         }
 
+        let missing_before = self.missing.len();
+        self.add_absent(participant, &files.absent, &included_names);
+        let has_missing_files = self.missing.len() > missing_before;
+
+        if included_names.is_empty() && !has_missing_files {
+            self.add_missing(participant, None, Absence::NoFile);
+        } else if let Some(link) = unshared_link(participant, files) {
+            self.add_missing(participant, Some(link), Absence::LinkedOnly);
+        }
+    }
+
+    /// Returns for each conformed table of a dataset whether it repeats others.
+    fn repeats_among<'a>(&self, files: &FilesByOutcome<'a>) -> Vec<Option<Repeated<'a>>> {
+        let is_multi_file_table = self.own_columns.is_some();
+        let mut verdicts = files.repeats(is_multi_file_table);
+        let Some(own_columns) = &self.own_columns else { return verdicts };
+
+        // A snapshot is no copy of another period's, even if no row has changed.
+        let table = &own_columns.table;
+        for (conformed, verdict) in files.conformed.iter().zip(&mut verdicts) {
+            let name = &conformed.file.name;
+            verdict
+                .take_if(|repeated| table.snapshot_of(name) != table.snapshot_of(repeated.same_as));
+        }
+        verdicts
+    }
+
+    /// Includes each table, or skips it if it repeats others. Returns the names of the included files.
+    fn add_conformed<'a>(
+        &mut self,
+        participant: &Participant,
+        tables: &[ConformedTable<'a>],
+        verdicts: Vec<Option<Repeated<'_>>>,
+    ) -> BTreeSet<&'a str> {
         let mut included_names = BTreeSet::new();
-        for file in partial_files(sorted, &verdicts) {
-            self.add_missing(participant, Some(file), Absence::PartialTable);
-        }
-        for (&conformed, verdict) in sorted.conformed.iter().zip(verdicts) {
+        for (&conformed, verdict) in tables.iter().zip(verdicts) {
             let ConformedTable { file, index, part, .. } = conformed;
             let Some(Repeated { same_as, differs }) = verdict else {
                 included_names.insert(file.name.as_str());
                 self.included.push(included(participant, conformed));
                 continue;
             };
-            let repeat = skipped(file, (part.tables.len() > 1).then_some(index), Some(same_as));
-            if differs {
-                self.differing.push(repeat.clone());
-            }
-            self.skipped.push(repeat);
-        }
-        let sheets = sorted.other_sheets.iter().map(|(file, at)| skipped(file, Some(*at), None));
-        self.skipped.extend(sheets);
 
+            let has_several_tables = part.tables.len() > 1;
+            let skipped = SkippedFile {
+                table: has_several_tables.then_some(index),
+                same_as: Some(same_as.to_owned()),
+                ..skipped_file(participant, file)
+            };
+            if differs {
+                self.differing.push(skipped.clone());
+            }
+            self.skipped.push(skipped);
+        }
+        included_names
+    }
+
+    /// Lists each absent file as missing if the table may lack rows of it, and otherwise as skipped.
+    fn add_absent(
+        &mut self,
+        participant: &Participant,
+        absent: &[(&PlannedFile, Absence)],
+        included_names: &BTreeSet<&str>,
+    ) {
         let may_have_rows =
-            |reason: &Absence| !matches!(reason, Absence::NoFile | Absence::OtherColumns);
-        let has_no_rows = included_names.is_empty()
-            && !sorted.absent.iter().any(|(_, reason)| may_have_rows(reason));
-        let missing_before = self.missing.len();
-        for &(file, reason) in &sorted.absent {
-            let mut others = included_names.iter().copied().filter(|name| *name != file.name);
-            let twin = others.find(|name| stem(name) == stem(&file.name));
+            |reason: Absence| !matches!(reason, Absence::NoFile | Absence::OtherColumns);
+        let dataset_has_rows =
+            !included_names.is_empty() || absent.iter().any(|(_, reason)| may_have_rows(*reason));
+
+        for &(file, reason) in absent {
+            let other_format = in_other_format(&file.name, included_names);
             let is_missing = match reason {
                 Absence::NoFile => false,
-                Absence::Unreadable | Absence::OtherColumns if twin.is_some() => false,
+                Absence::Unreadable | Absence::OtherColumns if other_format.is_some() => false,
                 // One of twelve monthly files is not a code list because its header is wrong.
                 Absence::OtherColumns => {
-                    has_no_rows
+                    !dataset_has_rows
                         || file.loses_events
-                        || included_names.iter().any(|name| series(name) == series(&file.name))
+                        || is_in_series(&file.name, included_names)
                 }
                 _ => true,
             };
+
             if is_missing {
                 self.add_missing(participant, Some(&file.name), reason);
             } else {
-                let twin = if reason == Absence::NoFile { None } else { twin };
-                self.skipped.push(skipped(file, None, twin));
+                let same_as =
+                    if reason == Absence::NoFile { None } else { other_format.map(str::to_owned) };
+                self.skipped.push(SkippedFile { same_as, ..skipped_file(participant, file) });
             }
         }
-
-        if included_names.is_empty() && self.missing.len() == missing_before {
-            self.add_missing(participant, None, Absence::NoFile);
-        } else if let Some(link) = unshared_link(participant, sorted) {
-            self.add_missing(participant, Some(link), Absence::LinkedOnly);
-        }
     }
+}
+
+/// Returns a whole file as skipped, without a file that has the same rows.
+fn skipped_file(participant: &Participant, file: &PlannedFile) -> SkippedFile {
+    SkippedFile {
+        participant: participant.clone(),
+        file: file.name.clone(),
+        table: None,
+        same_as: None,
+    }
+}
+
+/// Returns the first of `names` that differs from `name` only in its extension.
+fn in_other_format<'a>(name: &str, names: &BTreeSet<&'a str>) -> Option<&'a str> {
+    names.iter().copied().find(|other| *other != name && stem(other) == stem(name))
+}
+
+/// Returns whether one of `names` differs from `name` only in its month or year.
+fn is_in_series(name: &str, names: &BTreeSet<&str>) -> bool {
+    names.iter().any(|other| series_name(other) == series_name(name))
+}
+
+/// Returns whether a table that equals one in the file `same_as` may still be no copy of it.
+fn may_be_equal_by_chance(
+    table: &Candidate<'_>,
+    same_as: &str,
+    candidates: &[Candidate<'_>],
+) -> bool {
+    let has_few_dated_rows = table.period.is_none() || table.rows < COPY_ROWS_MIN;
+    let is_other_format = same_as != table.name && stem(same_as) == stem(table.name);
+    if !has_few_dated_rows || is_other_format {
+        return false;
+    }
+
+    let mut others = candidates.iter().filter(|other| !core::ptr::eq(*other, table));
+    others.any(|other| other.name == same_as && other.digest == table.digest)
 }
 
 /// Returns the first linked table that is neither fetched nor uploaded, in any format.
 fn unshared_link<'p>(
     participant: &'p Participant,
-    sorted: &FilesByOutcome<'_>,
+    files: &FilesByOutcome<'_>,
 ) -> Option<&'p String> {
-    let conformed = sorted.conformed.iter().map(|conformed| conformed.file);
-    let files = conformed.chain(sorted.absent.iter().map(|(file, _)| *file));
-    let key = |name: &str| stem(name).replace(|character: char| !character.is_alphanumeric(), "");
-    let shared: BTreeSet<String> = files.map(|file| key(&file.name)).collect();
+    let shared_stems: BTreeSet<String> =
+        files.files().map(|file| alphanumeric_stem(&file.name)).collect();
+    let is_shared = |name: &str| shared_stems.contains(&alphanumeric_stem(name));
 
-    participant.links.iter().filter(|link| format_rank(link).is_some()).find(|link| {
+    let mut linked_tables = participant.links.iter().filter(|link| format_rank(link).is_some());
+    linked_tables.find(|link| {
+        // A link's name begins with its host, which an uploaded copy may lack.
         let without_host = link.split_once('_').map_or("", |(_, name)| name);
         let is_derived = participant.derived.iter().any(|(api, _)| api == *link);
-        !is_derived && !shared.contains(&key(link)) && !shared.contains(&key(without_host))
+        !is_derived && !is_shared(link) && !is_shared(without_host)
     })
 }
 
+fn alphanumeric_stem(name: &str) -> String {
+    stem(name).replace(|character: char| !character.is_alphanumeric(), "")
+}
+
+/// Returns the indices of the tables that are not yet known to repeat others.
+fn unmarked(verdicts: &[Option<Repeated<'_>>]) -> Vec<usize> {
+    (0..verdicts.len()).filter(|index| verdicts[*index].is_none()).collect()
+}
+
 /// Leaves out a table whose months are all in a larger one, such as a quarter beside its year.
-fn mark_contained<'a>(sorted: &FilesByOutcome<'a>, verdicts: &mut [Option<Repeated<'a>>]) {
-    let mut order: Vec<usize> = (0..verdicts.len()).filter(|at| verdicts[*at].is_none()).collect();
-    order.sort_by_key(|at| Reverse(sorted.conformed[*at].table.report.rows));
-    let mut larger: Vec<(&str, &PartTable)> = Vec::new();
-    for at in order {
-        let ConformedTable { file, table, .. } = sorted.conformed[at];
-        let container = larger
-            .iter()
-            .take(WHOLES_MAX)
-            .find(|(_, whole)| table.profile.is_within(&whole.profile));
-        match container {
-            Some(&(same_as, _)) => verdicts[at] = Some(Repeated { same_as, differs: false }),
-            None => larger.push((&file.name, table)),
+fn mark_contained<'a>(files: &FilesByOutcome<'a>, verdicts: &mut [Option<Repeated<'a>>]) {
+    let mut largest_first = unmarked(verdicts);
+    largest_first.sort_by_key(|index| Reverse(files.conformed[*index].table.report.rows));
+
+    let mut larger_tables: Vec<ConformedTable<'a>> = Vec::new();
+    for index in largest_first {
+        let conformed = files.conformed[index];
+        let mut compared = larger_tables.iter().take(WHOLES_MAX);
+        match compared.find(|larger| conformed.table.profile.is_within(&larger.table.profile)) {
+            Some(container) => {
+                verdicts[index] = Some(Repeated { same_as: &container.file.name, differs: false });
+            }
+            None => larger_tables.push(conformed),
         }
     }
 }
 
 /// Returns the files that are only a page of their source, unless other rows are taken instead.
 fn partial_files<'a>(
-    sorted: &FilesByOutcome<'a>,
+    files: &FilesByOutcome<'a>,
     verdicts: &[Option<Repeated<'_>>],
 ) -> BTreeSet<&'a str> {
     let mut names = BTreeSet::new();
-    for (&ConformedTable { file, table, .. }, verdict) in sorted.conformed.iter().zip(verdicts) {
+    for (&ConformedTable { file, table, .. }, verdict) in files.conformed.iter().zip(verdicts) {
         let is_replaced = verdict.is_some_and(|repeated| repeated.differs);
-        let warnings = &table.report.warnings;
-        if !is_replaced && warnings.iter().any(|warning| warning.is(WarningCode::PartialTable)) {
+        if !is_replaced && table.has_warning(WarningCode::PartialTable) {
             names.insert(file.name.as_str());
         }
     }
@@ -418,108 +510,151 @@ fn extension(name: &str) -> String {
 }
 
 /// Returns the part of a name that is the same for every month or year.
-fn series(name: &str) -> String {
+fn series_name(name: &str) -> String {
     let undated = MONTHS.split(' ').fold(stem(name), |rest, month| rest.replace(month, ""));
     undated.chars().filter(|character| character.is_alphabetic()).collect()
 }
 
 /// Returns several tables as one, with the name of the first.
-fn sum<'a>(tables: impl IntoIterator<Item = Candidate<'a>>) -> Option<Candidate<'a>> {
-    tables.into_iter().reduce(|sum, one| Candidate {
-        rows: sum.rows.saturating_add(one.rows),
-        digest: sum.digest.wrapping_add(one.digest),
-        period: sum.period.zip(one.period).map(|(a, b)| (a.0.min(b.0), a.1.max(b.1))),
-        ..sum
+fn concatenate<'a>(tables: impl IntoIterator<Item = Candidate<'a>>) -> Option<Candidate<'a>> {
+    tables.into_iter().reduce(|total, table| Candidate {
+        rows: total.rows.saturating_add(table.rows),
+        digest: total.digest.wrapping_add(table.digest),
+        period: match (total.period, table.period) {
+            (Some((first, last)), Some((other_first, other_last))) => {
+                Some((first.min(other_first), last.max(other_last)))
+            }
+            _ => None,
+        },
+        ..total
     })
 }
 
 /// Returns for each table of a dataset whether it repeats others.
-fn repeated<'a>(tables: &[Candidate<'a>]) -> Vec<Option<Repeated<'a>>> {
+fn find_repeats<'a>(tables: &[Candidate<'a>]) -> Vec<Option<Repeated<'a>>> {
     let mut verdicts = vec![None; tables.len()];
     mark_other_formats(tables, &mut verdicts);
+    mark_equal_tables(tables, &mut verdicts);
+    mark_sums_of_others(tables, &mut verdicts);
+    verdicts
+}
 
-    // Of equal tables, the one in the preferred format is kept.
-    let mut order: Vec<usize> = (0..tables.len()).filter(|at| tables[*at].rows > 0).collect();
-    order.sort_by_key(|at| format_rank(tables[*at].name).unwrap_or(usize::MAX));
-    let mut seen = HashMap::new();
-    for at in order {
-        let Candidate { name, rows, digest, .. } = tables[at];
-        if verdicts[at].is_none() {
-            let (first, same_as) = *seen.entry((rows, digest)).or_insert((at, name));
-            verdicts[at] = (first != at).then_some(Repeated { same_as, differs: false });
+/// Returns the rank of a file's format. The lowest is preferred, and an unknown format comes last.
+fn preference_rank(name: &str) -> usize {
+    format_rank(name).unwrap_or(usize::MAX)
+}
+
+/// Of equal tables, takes the one in the preferred format.
+fn mark_equal_tables<'a>(tables: &[Candidate<'a>], verdicts: &mut [Option<Repeated<'a>>]) {
+    let mut preferred_first = unmarked(verdicts);
+    preferred_first.retain(|index| tables[*index].rows > 0);
+    preferred_first.sort_by_key(|index| preference_rank(tables[*index].name));
+
+    let mut first_by_content = HashMap::new();
+    for index in preferred_first {
+        let Candidate { rows, digest, .. } = tables[index];
+        let first = *first_by_content.entry((rows, digest)).or_insert(index);
+        if first != index {
+            verdicts[index] = Some(Repeated { same_as: tables[first].name, differs: false });
         }
     }
-
-    mark_wholes(tables, &mut verdicts);
-    verdicts
 }
 
 /// Of the files that differ only in their extension, takes the one with the most rows.
 fn mark_other_formats<'a>(tables: &[Candidate<'a>], verdicts: &mut [Option<Repeated<'a>>]) {
-    let mut stems: BTreeMap<String, BTreeMap<&str, Vec<usize>>> = BTreeMap::new();
-    for (at, table) in tables.iter().enumerate() {
-        stems.entry(stem(table.name)).or_default().entry(table.name).or_default().push(at);
+    let mut files_by_stem: BTreeMap<String, BTreeMap<&str, Vec<usize>>> = BTreeMap::new();
+    for (index, table) in tables.iter().enumerate() {
+        let sheets_by_file = files_by_stem.entry(stem(table.name)).or_default();
+        sheets_by_file.entry(table.name).or_default().push(index);
     }
 
-    for files in stems.values() {
-        let whole = |places: &Vec<usize>| sum(places.iter().map(|at| tables[*at]));
-        let files: Vec<_> = files.values().filter_map(|at| Some((whole(at)?, at))).collect();
-        let rank = |file: &Candidate<'_>| format_rank(file.name).unwrap_or(usize::MAX);
-        let best = files.iter().max_by_key(|(file, _)| (file.rows, file.day, Reverse(rank(file))));
-        let Some((best, best_places)) = best else { continue };
+    for sheets_by_file in files_by_stem.values() {
+        let files: Vec<_> =
+            sheets_by_file.values().filter_map(|sheets| WholeFile::of(tables, sheets)).collect();
+        mark_all_but_best(&files, tables, verdicts);
+    }
+}
 
-        let digests: BTreeSet<u128> = best_places.iter().map(|at| tables[*at].digest).collect();
-        for (file, places) in &files {
-            let is_apart = match (file.period, best.period) {
-                (Some((first, last)), Some((best_first, best_last))) => {
-                    last < best_first || best_last < first
-                }
-                _ => false,
-            };
-            // Files with the same stem are not copies if their periods do not overlap.
-            if is_apart || extension(file.name) == extension(best.name) {
-                continue;
-            }
-            for &at in *places {
-                let is_same = file.digest == best.digest || digests.contains(&tables[at].digest);
-                let differs = !is_same && tables[at].rows > 0;
-                verdicts[at] = Some(Repeated { same_as: best.name, differs });
-            }
+/// The tables of one file, taken together.
+struct WholeFile<'a, 's> {
+    total: Candidate<'a>,
+    /// The indices of its tables among the candidates.
+    sheets: &'s [usize],
+}
+
+impl<'a, 's> WholeFile<'a, 's> {
+    fn of(tables: &[Candidate<'a>], sheets: &'s [usize]) -> Option<Self> {
+        let total = concatenate(sheets.iter().map(|index| tables[*index]))?;
+        Some(Self { total, sheets })
+    }
+}
+
+/// Chooses among files with the same stem: the most rows win, then the latest day, then the format.
+fn mark_all_but_best<'a>(
+    files: &[WholeFile<'a, '_>],
+    tables: &[Candidate<'a>],
+    verdicts: &mut [Option<Repeated<'a>>],
+) {
+    let merit = |file: Candidate<'_>| (file.rows, file.day, Reverse(preference_rank(file.name)));
+    let Some(best) = files.iter().max_by_key(|file| merit(file.total)) else { return };
+    let best_digests: BTreeSet<u128> =
+        best.sheets.iter().map(|index| tables[*index].digest).collect();
+
+    for file in files {
+        // Files with the same stem are not copies if their periods do not overlap.
+        let is_same_format = extension(file.total.name) == extension(best.total.name);
+        if is_same_format || file.total.is_apart_from(&best.total) {
+            continue;
+        }
+
+        let is_same_file = file.total.digest == best.total.digest;
+        for &index in file.sheets {
+            let is_same_table = is_same_file || best_digests.contains(&tables[index].digest);
+            let differs = !is_same_table && tables[index].rows > 0;
+            verdicts[index] = Some(Repeated { same_as: best.total.name, differs });
         }
     }
 }
 
 /// Leaves out a table that is the sum of others, such as a year beside its twelve months.
-fn mark_wholes<'a>(tables: &[Candidate<'a>], verdicts: &mut [Option<Repeated<'a>>]) {
+fn mark_sums_of_others<'a>(tables: &[Candidate<'a>], verdicts: &mut [Option<Repeated<'a>>]) {
     let formats: Vec<String> = tables.iter().map(|table| extension(table.name)).collect();
-    let mut largest: Vec<usize> = (0..tables.len()).filter(|at| verdicts[*at].is_none()).collect();
-    largest.sort_by_key(|at| Reverse(tables[*at].rows));
+    let mut largest_first = unmarked(verdicts);
+    largest_first.sort_by_key(|index| Reverse(tables[*index].rows));
 
-    for at in largest.into_iter().take(WHOLES_MAX) {
-        let whole = tables[at];
-        let mut groups = BTreeMap::<&str, Vec<Candidate<'a>>>::new();
-        for ((table, format), verdict) in tables.iter().zip(&formats).zip(&*verdicts) {
-            let is_within = match (table.period, whole.period) {
-                (Some((first, last)), Some((whole_first, whole_last))) => {
-                    whole_first <= first && last <= whole_last
-                }
-                _ => true,
-            };
-            if verdict.is_none() && is_within && (1..whole.rows).contains(&table.rows) {
-                groups.entry(format).or_default().push(*table);
+    for index in largest_first.into_iter().take(WHOLES_MAX) {
+        let large = tables[index];
+        let mut pieces_by_format = BTreeMap::<&str, Vec<Candidate<'a>>>::new();
+        for (other, table) in tables.iter().enumerate() {
+            let may_be_piece = (1..large.rows).contains(&table.rows) && table.may_be_within(&large);
+            if may_be_piece && verdicts[other].is_none() {
+                pieces_by_format.entry(&formats[other]).or_default().push(*table);
             }
         }
 
-        verdicts[at] = groups.into_iter().find_map(|(format, pieces)| {
-            let pieces = sum(pieces).filter(|pieces| pieces.rows == whole.rows)?;
-            let differs = pieces.digest != whole.digest;
-            // Another format may write the same cells differently, so an equal period is enough
-            // there.
-            let is_alike =
-                format != formats[at] && whole.period.is_some() && pieces.period == whole.period;
-            (!differs || is_alike).then_some(Repeated { same_as: pieces.name, differs })
+        verdicts[index] = pieces_by_format.into_iter().find_map(|(format, pieces)| {
+            let is_other_format = format != formats[index];
+            repeat_of_pieces(large, pieces, is_other_format)
         });
     }
+}
+
+/// Returns the verdict on a table, if `pieces` together have its rows.
+fn repeat_of_pieces<'a>(
+    table: Candidate<'a>,
+    pieces: Vec<Candidate<'a>>,
+    is_other_format: bool,
+) -> Option<Repeated<'a>> {
+    let total = concatenate(pieces)?;
+    if total.rows != table.rows {
+        return None;
+    }
+
+    // Another format may write the same cells differently, so an equal period is enough there.
+    let has_same_cells = total.digest == table.digest;
+    let has_same_period = table.period.is_some() && total.period == table.period;
+    let is_repeat = has_same_cells || (is_other_format && has_same_period);
+    is_repeat.then_some(Repeated { same_as: total.name, differs: !has_same_cells })
 }
 
 #[cfg(test)]
@@ -540,7 +675,7 @@ mod tests {
 
     /// Describes for each table whether it is taken, or which file is taken in its place.
     fn verdicts(tables: &[Candidate<'_>]) -> Vec<String> {
-        let shown = repeated(tables).into_iter().map(|verdict| match verdict {
+        let shown = find_repeats(tables).into_iter().map(|verdict| match verdict {
             None => "taken".to_owned(),
             Some(Repeated { same_as, differs: false }) => format!("copy of {same_as}"),
             Some(Repeated { same_as, differs: true }) => format!("variant of {same_as}"),
@@ -570,10 +705,10 @@ mod tests {
     #[test]
     fn months_are_one_series_by_number_and_by_name() {
         for name in ["Fakturor-2025-03.csv", "fakturor_mars_2025.xlsx", "fakturor okt.csv"] {
-            assert_eq!(series(name), series("fakturor-augusti.csv"), "{name}");
+            assert_eq!(series_name(name), series_name("fakturor-augusti.csv"), "{name}");
         }
-        assert_eq!(series("January.csv"), series("02.csv"));
-        assert_ne!(series("konton-2025.csv"), series("fakturor-2025.csv"));
+        assert_eq!(series_name("January.csv"), series_name("02.csv"));
+        assert_ne!(series_name("konton-2025.csv"), series_name("fakturor-2025.csv"));
     }
 
     #[test]

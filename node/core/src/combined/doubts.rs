@@ -12,6 +12,7 @@ use dela_tables::combine::MonthProfile;
 use dela_tables::specification::mentioned_units;
 
 use super::table::IncludedFile;
+use crate::query::calendar::DatedPart;
 
 /// Two tables are alike if this many dates and amounts in their samples agree: about a quarter.
 const AGREEING_MIN: usize = 16;
@@ -75,29 +76,31 @@ impl Doubt {
 }
 
 pub(super) fn find(files: &[&IncludedFile]) -> Vec<Doubt> {
-    let mut doubts = about_meaning(files);
-    doubts.extend(alike(files));
-    doubts.extend(about_listings(files));
+    let mut doubts = meaning_doubts(files);
+    doubts.extend(similar_to_other_publishers(files));
+    doubts.extend(listing_doubts(files));
 
     let numbered: Vec<_> = files.iter().copied().enumerate().collect();
-    for publisher_files in
-        numbered.chunk_by(|(_, file), (_, next)| file.publisher() == next.publisher())
-    {
-        // A calendar knows better than the rows which of its files cover the same days.
-        let is_settled = |doubt: &Doubt| {
-            let doubted = files[doubt.file];
-            let mut others = doubt.beside.iter().map(|other| files[*other]);
-            others.all(|other| other.file != doubted.file && doubted.shares_calendar(other))
-        };
-        doubts.extend(overlapping(publisher_files).into_iter().filter(|doubt| !is_settled(doubt)));
-        doubts.extend(summaries(publisher_files).into_iter().filter(|doubt| !is_settled(doubt)));
-        doubts.extend(doubled(publisher_files));
+    let by_publisher =
+        numbered.chunk_by(|(_, file), (_, next)| file.publisher() == next.publisher());
+    for publisher_files in by_publisher {
+        let from_rows =
+            overlapping_months(publisher_files).into_iter().chain(summary_tables(publisher_files));
+        doubts.extend(from_rows.filter(|doubt| !is_settled_by_calendar(doubt, files)));
+        doubts.extend(doubled_periods(publisher_files));
     }
     doubts
 }
 
+/// A calendar knows better than the rows which of its files cover the same days.
+fn is_settled_by_calendar(doubt: &Doubt, files: &[&IncludedFile]) -> bool {
+    let doubted = files[doubt.file];
+    let mut others = doubt.beside.iter().map(|other| files[*other]);
+    others.all(|other| other.file != doubted.file && doubted.shares_calendar(other))
+}
+
 /// Finds the files of listed datasets that another agency has too.
-fn about_listings(files: &[&IncludedFile]) -> Vec<Doubt> {
+fn listing_doubts(files: &[&IncludedFile]) -> Vec<Doubt> {
     let mut by_dataset = BTreeMap::<_, Vec<usize>>::new();
     for (index, file) in files.iter().enumerate() {
         by_dataset.entry(file.participant.named.dataset).or_default().push(index);
@@ -127,43 +130,55 @@ impl Ledger {
     /// Returns the ledger of each of one publisher's files.
     fn of_each(files: &[&IncludedFile]) -> Vec<Self> {
         let periods: Vec<Option<DayRange>> = files.iter().map(|file| main_period(file)).collect();
-        let of_period = |target: DayRange| {
-            let covers = |other: DayRange| {
-                target
-                    .overlap(other)
-                    .is_some_and(|overlap| 4 * overlap.length() >= 3 * target.length())
-            };
-            let parts = files.iter().zip(&periods).filter(|(_, other)| other.is_some_and(covers));
-            Self::of(&parts.map(|(file, _)| *file).collect::<Vec<_>>())
-        };
 
         let mut by_period = BTreeMap::new();
         let ledgers = files.iter().zip(&periods).map(|(file, period)| match *period {
-            Some(period) => *by_period.entry(period).or_insert_with(|| of_period(period)),
+            Some(period) => {
+                *by_period.entry(period).or_insert_with(|| Self::of_period(period, files, &periods))
+            }
             None => Self::of(&[file]),
         });
         ledgers.collect()
     }
 
-    fn of(parts: &[&IncludedFile]) -> Self {
-        let ledgers = parts.iter().filter(|file| file.has_transactions());
-        let mut medians: Vec<_> =
-            ledgers.filter_map(|file| Some((file.profile.median?, file.report.rows))).collect();
-        medians.sort_by(|(median, _), (other, _)| median.total_cmp(other));
-
-        // The median of the files' medians is weighted by their rows.
-        let mut rows_to_middle = medians.iter().map(|(_, rows)| rows).sum::<u64>() / 2;
-        let middle = medians.into_iter().find(|(_, rows)| {
-            let has_middle = *rows > rows_to_middle;
-            rows_to_middle = rows_to_middle.saturating_sub(*rows);
-            has_middle
-        });
-
-        let all_rows: u64 = parts.iter().map(|file| file.report.rows).sum();
-        let negative = parts.iter().filter(|file| file.profile.is_negative);
-        let negative_rows: u64 = negative.map(|file| file.report.rows).sum();
-        Self { median: middle.map(|(median, _)| median), is_negative: 2 * negative_rows > all_rows }
+    /// Returns the ledger of the files that cover most of `target`. `periods` has that of each file.
+    fn of_period(target: DayRange, files: &[&IncludedFile], periods: &[Option<DayRange>]) -> Self {
+        let covers_three_quarters = |period: DayRange| {
+            target
+                .overlap(period)
+                .is_some_and(|overlap| 4 * overlap.length() >= 3 * target.length())
+        };
+        let covering = files
+            .iter()
+            .zip(periods)
+            .filter(|(_, period)| period.is_some_and(covers_three_quarters));
+        let covering_files: Vec<_> = covering.map(|(file, _)| *file).collect();
+        Self::of(&covering_files)
     }
+
+    fn of(files: &[&IncludedFile]) -> Self {
+        let all_rows: u64 = files.iter().map(|file| file.report.rows).sum();
+        let negative_files = files.iter().filter(|file| file.profile.is_negative);
+        let negative_rows: u64 = negative_files.map(|file| file.report.rows).sum();
+        Self { median: median_amount(files), is_negative: 2 * negative_rows > all_rows }
+    }
+}
+
+/// Returns the median of the files' medians, weighted by their rows. Only transactions count.
+fn median_amount(files: &[&IncludedFile]) -> Option<f64> {
+    let ledgers = files.iter().filter(|file| file.has_transactions());
+    let mut medians: Vec<_> =
+        ledgers.filter_map(|file| Some((file.profile.median?, file.report.rows))).collect();
+    medians.sort_by(|(median, _), (other, _)| median.total_cmp(other));
+
+    let mut rows_to_middle = medians.iter().map(|(_, rows)| rows).sum::<u64>() / 2;
+    for (median, rows) in medians {
+        if rows > rows_to_middle {
+            return Some(median);
+        }
+        rows_to_middle -= rows;
+    }
+    None
 }
 
 /// Returns the months of a file, without those that have only a few late invoices.
@@ -174,70 +189,94 @@ fn main_period(file: &IncludedFile) -> Option<DayRange> {
 }
 
 /// Finds the files that may be misread, or whose amounts may mean something else than the others'.
-fn about_meaning(files: &[&IncludedFile]) -> Vec<Doubt> {
-    let ledgers: Vec<Ledger> = files
-        .chunk_by(|one, next| one.publisher() == next.publisher())
-        .flat_map(Ledger::of_each)
-        .collect();
-    let mut medians: Vec<f64> = ledgers.iter().filter_map(|ledger| ledger.median).collect();
-    medians.sort_by(f64::total_cmp);
+fn meaning_doubts(files: &[&IncludedFile]) -> Vec<Doubt> {
+    let by_publisher = files.chunk_by(|file, next| file.publisher() == next.publisher());
+    let ledgers: Vec<Ledger> = by_publisher.flat_map(Ledger::of_each).collect();
+    let usual = UsualAmounts::of(&ledgers);
 
-    // Amounts far below the median of all files may be stated in thousands.
-    let usual = medians.get(medians.len() / 2).copied().unwrap_or_default();
-    let is_in_thousands = |median: f64| {
-        let ratio = if median < THOUSANDS_BELOW { THOUSANDS_BELOW } else { THOUSANDFOLD };
-        median * ratio < usual
-    };
-    let negative = ledgers.iter().filter(|ledger| ledger.is_negative).count();
-    let is_usually_negative = 2 * negative > files.len();
     let mut doubts = Vec::new();
-    for (index, (file, ledger)) in files.iter().zip(&ledgers).enumerate() {
-        let profile = &file.profile;
-        let warns = |code| file.report.warnings.iter().any(|warning| warning.is(code));
-        let is_contradicted = profile.assumed_unit.as_ref().is_some_and(|assumed| {
-            mentioned_units(&file.file).union(&file.participant.units).any(|unit| unit != assumed)
-        });
-        let has_sign = file.report.rows > 2 && profile.sum.is_normal();
-        let may_be_in_thousands =
-            profile.assumed_unit.is_some() && ledger.median.is_some_and(is_in_thousands);
-        let has_other_warnings = file
-            .report
-            .warnings
-            .iter()
-            .any(|warning| !warning.is_any_of(&HARMLESS) && !warning.is_any_of(&LOSSES));
-
-        let checks = [
-            (WarningCode::OtherUnit, warns(WarningCode::OtherUnit)),
-            (WarningCode::UnitDoubtful, warns(WarningCode::UnitDoubtful) || is_contradicted),
-            (WarningCode::UnusualAmounts, may_be_in_thousands),
-            (WarningCode::OppositeSigns, has_sign && ledger.is_negative != is_usually_negative),
-            (WarningCode::RowsRedacted, warns(WarningCode::RowsRedacted)),
-            (WarningCode::RowsLeftOut, LOSSES.into_iter().any(warns)),
-            (WarningCode::FileWarnings, has_other_warnings),
-        ];
-        let failed = checks.into_iter().filter(|(_, applies)| *applies);
-        doubts.extend(failed.map(|(code, _)| Doubt::new(code, index, Vec::new())));
+    for (index, (file, ledger)) in files.iter().zip(ledgers).enumerate() {
+        let codes = meaning_warnings(file, ledger, usual);
+        doubts.extend(codes.map(|code| Doubt::new(code, index, Vec::new())));
     }
     doubts
 }
 
+/// The size and sign of the amounts in most files.
+#[derive(Clone, Copy)]
+struct UsualAmounts {
+    median: f64,
+    is_negative: bool,
+}
+
+impl UsualAmounts {
+    fn of(ledgers: &[Ledger]) -> Self {
+        let mut medians: Vec<f64> = ledgers.iter().filter_map(|ledger| ledger.median).collect();
+        medians.sort_by(f64::total_cmp);
+        let negative_ledgers = ledgers.iter().filter(|ledger| ledger.is_negative).count();
+        Self {
+            median: medians.get(medians.len() / 2).copied().unwrap_or_default(),
+            is_negative: 2 * negative_ledgers > ledgers.len(),
+        }
+    }
+
+    /// Returns whether a median is so far below the usual one that it may be stated in thousands.
+    fn suggests_thousands(self, median: f64) -> bool {
+        let ratio = if median < THOUSANDS_BELOW { THOUSANDS_BELOW } else { THOUSANDFOLD };
+        median * ratio < self.median
+    }
+}
+
+fn meaning_warnings(
+    file: &IncludedFile,
+    ledger: Ledger,
+    usual: UsualAmounts,
+) -> impl Iterator<Item = WarningCode> {
+    let profile = &file.profile;
+    let warnings = &file.report.warnings;
+    let warns = |code| warnings.iter().any(|warning| warning.is(code));
+
+    let may_be_in_thousands = profile.assumed_unit.is_some()
+        && ledger.median.is_some_and(|median| usual.suggests_thousands(median));
+    let has_sign = file.report.rows > 2 && profile.sum.is_normal();
+    let has_other_warnings =
+        warnings.iter().any(|warning| !warning.is_any_of(&HARMLESS) && !warning.is_any_of(&LOSSES));
+
+    let checks = [
+        (WarningCode::OtherUnit, warns(WarningCode::OtherUnit)),
+        (WarningCode::UnitDoubtful, warns(WarningCode::UnitDoubtful) || mentions_other_unit(file)),
+        (WarningCode::UnusualAmounts, may_be_in_thousands),
+        (WarningCode::OppositeSigns, has_sign && ledger.is_negative != usual.is_negative),
+        (WarningCode::RowsRedacted, warns(WarningCode::RowsRedacted)),
+        (WarningCode::RowsLeftOut, LOSSES.into_iter().any(warns)),
+        (WarningCode::FileWarnings, has_other_warnings),
+    ];
+    checks.into_iter().filter(|(_, applies)| *applies).map(|(code, _)| code)
+}
+
+/// Returns whether a file's name or description has another unit than the one that is assumed.
+fn mentions_other_unit(file: &IncludedFile) -> bool {
+    let Some(assumed) = &file.profile.assumed_unit else { return false };
+    mentioned_units(&file.file).union(&file.participant.units).any(|unit| unit != assumed)
+}
+
 /// Finds the tables that are like another publisher's, even if their other columns are changed.
-fn alike(files: &[&IncludedFile]) -> Vec<Doubt> {
+fn similar_to_other_publishers(files: &[&IncludedFile]) -> Vec<Doubt> {
     let mut first_file_by_hash = HashMap::new();
     let mut doubts = Vec::new();
     for (index, file) in files.iter().enumerate() {
-        let mut agreeing = BTreeMap::<&str, Vec<usize>>::new();
+        // For each sampled row, this has the first file with that row.
+        let mut matches_by_publisher = BTreeMap::<&str, Vec<usize>>::new();
         for hash in &file.profile.sample {
-            let first = *first_file_by_hash.entry(hash).or_insert(index);
-            agreeing.entry(files[first].publisher()).or_default().push(first);
+            let first_file = *first_file_by_hash.entry(hash).or_insert(index);
+            matches_by_publisher.entry(files[first_file].publisher()).or_default().push(first_file);
         }
-        agreeing
-            .retain(|other, matches| *other != file.publisher() && matches.len() >= AGREEING_MIN);
-        doubts.extend(
-            agreeing
-                .into_values()
-                .map(|matches| Doubt::new(WarningCode::SharedRows, index, matches)),
-        );
+
+        for (publisher, matches) in matches_by_publisher {
+            if publisher != file.publisher() && matches.len() >= AGREEING_MIN {
+                doubts.push(Doubt::new(WarningCode::SharedRows, index, matches));
+            }
+        }
     }
     doubts
 }
@@ -259,27 +298,28 @@ impl FileMonth<'_> {
 }
 
 /// Finds the months that a publisher appears to have in two files.
-fn overlapping(files: &[(usize, &IncludedFile)]) -> Vec<Doubt> {
+fn overlapping_months(files: &[(usize, &IncludedFile)]) -> Vec<Doubt> {
     // After a merger, the successor has two ledgers for the same months.
-    let mut earlier = BTreeMap::<(Option<AgencyId>, DayRange), Vec<FileMonth<'_>>>::new();
-    let mut pairs = BTreeMap::<(usize, usize), Vec<DayRange>>::new();
+    let mut seen_months = BTreeMap::<(Option<AgencyId>, DayRange), Vec<FileMonth<'_>>>::new();
+    let mut overlaps_by_pair = BTreeMap::<(usize, usize), Vec<DayRange>>::new();
     for &(index, file) in files {
         let most_rows = file.profile.dated.iter().map(|month| month.rows).fold(0, u64::max);
         for profile in &file.profile.dated {
             let is_stray = profile.rows < most_rows / STRAY_RATIO;
             let month = FileMonth { file: index, profile, is_stray };
 
-            let days = profile.days.widened(1);
-            let others = earlier.entry((file.participant.former, days)).or_default();
-            let mut compared = others.iter().rev().take(COMPARED_MAX);
+            let calendar_month = profile.days.widened(1);
+            let same_month_in_other_files =
+                seen_months.entry((file.participant.former, calendar_month)).or_default();
+            let mut compared = same_month_in_other_files.iter().rev().take(COMPARED_MAX);
             if let Some(similar) = compared.find(|other| month.may_repeat(**other)) {
-                pairs.entry((index, similar.file)).or_default().push(days);
+                overlaps_by_pair.entry((index, similar.file)).or_default().push(calendar_month);
             }
-            others.push(month);
+            same_month_in_other_files.push(month);
         }
     }
 
-    let doubts = pairs.into_iter().map(|((file, other), days)| Doubt {
+    let doubts = overlaps_by_pair.into_iter().map(|((file, other), days)| Doubt {
         days: DaySet::from_iter(days),
         ..Doubt::new(WarningCode::OverlappingPeriods, file, vec![other])
     });
@@ -287,70 +327,98 @@ fn overlapping(files: &[(usize, &IncludedFile)]) -> Vec<Doubt> {
 }
 
 /// Finds the files whose stated periods a calendar calls doubled.
-fn doubled(files: &[(usize, &IncludedFile)]) -> Vec<Doubt> {
-    let mut by_table = BTreeMap::<_, Vec<_>>::new();
+fn doubled_periods(files: &[(usize, &IncludedFile)]) -> Vec<Doubt> {
+    // The parts of one table share one allocation of its calendar.
+    let mut parts_by_table = BTreeMap::new();
     for &(index, file) in files {
         if let Some(calendar) = &file.calendar
             && let Some(part) = file.stated_part()
         {
-            by_table.entry(Arc::as_ptr(calendar)).or_default().push((index, calendar, part));
+            let (_, parts) =
+                parts_by_table.entry(Arc::as_ptr(calendar)).or_insert((calendar, Vec::new()));
+            parts.push((index, part));
         }
     }
 
     let mut doubts = Vec::new();
-    for parts in by_table.values() {
-        let (_, calendar, _) = parts[0];
-        let doubled = calendar.doubled_days();
-        for (place, &(index, _, part)) in parts.iter().enumerate() {
-            let days = doubled.intersection(&part.covered.into());
-            if days.is_empty() {
-                continue;
-            }
-            let earlier = parts[..place].iter().filter(|(_, _, other)| other.file != part.file);
-            let overlaps = earlier.filter_map(|(other, _, other_part)| {
-                let days = days.intersection(&other_part.covered.into());
-                let doubt = Doubt::new(WarningCode::OverlappingPeriods, index, vec![*other]);
-                (!days.is_empty()).then_some(Doubt { days, ..doubt })
-            });
-            doubts.extend(overlaps.take(COMPARED_MAX));
-        }
+    for (calendar, parts) in parts_by_table.values() {
+        doubts.extend(overlapping_parts(parts, &calendar.doubled_days()));
     }
     doubts.sort_by_key(|doubt| doubt.file);
     doubts
 }
 
+/// Finds the pairs of one table's parts that both cover some of `doubled_days`. Each part comes with
+/// the number of its file.
+fn overlapping_parts(parts: &[(usize, &DatedPart)], doubled_days: &DaySet) -> Vec<Doubt> {
+    let mut doubts = Vec::new();
+    for (position, &(index, part)) in parts.iter().enumerate() {
+        let doubled_in_part = doubled_days.intersection(&part.covered.into());
+        if doubled_in_part.is_empty() {
+            continue;
+        }
+
+        let earlier_parts =
+            parts[..position].iter().filter(|(_, earlier)| earlier.file != part.file);
+        let overlaps = earlier_parts.map(|&(earlier_index, earlier)| Doubt {
+            days: doubled_in_part.intersection(&earlier.covered.into()),
+            ..Doubt::new(WarningCode::OverlappingPeriods, index, vec![earlier_index])
+        });
+        doubts.extend(overlaps.filter(|doubt| !doubt.days.is_empty()).take(COMPARED_MAX));
+    }
+    doubts
+}
+
 /// Finds the tables that summarise a publisher's others: they have the same sum in fewer rows, or
 /// are undated sheets beside dated ones.
-fn summaries(files: &[(usize, &IncludedFile)]) -> Vec<Doubt> {
-    let with_sums = files.iter().enumerate().filter(|(_, (_, file))| file.profile.sum.is_normal());
-    let doubts = with_sums.filter_map(|(place, &(index, file))| {
-        let start = place.saturating_sub(NEIGHBOURS_MAX);
-        let end = files.len().min(place + NEIGHBOURS_MAX + 1);
-        let neighbours = &files[start..end];
-        // Only tables that have dates in the same calendar years, or no dates, are compared.
-        let years = file.days().map(|days| days.widened(12));
-        let is_near = |other: &IncludedFile| {
-            years.zip(other.days()).is_none_or(|(years, days)| years.overlap(days).is_some())
-        };
-        let others: Vec<_> = neighbours
-            .iter()
-            .copied()
-            .filter(|(at, other)| *at != index && is_near(other))
-            .collect();
+fn summary_tables(files: &[(usize, &IncludedFile)]) -> Vec<Doubt> {
+    let mut doubts = Vec::new();
+    for (position, &(index, file)) in files.iter().enumerate() {
+        if !file.profile.sum.is_normal() {
+            continue;
+        }
 
-        let sheets: Vec<_> =
-            others.iter().copied().filter(|(_, other)| other.edition == file.edition).collect();
-        let is_undated_sheet =
-            years.is_none() && sheets.iter().any(|(_, other)| other.days().is_some());
-        // The details may be in one other table, in the same file's other sheets, or in all others.
-        let mut candidates = others.chunks(1).chain([&*sheets, &*others]);
-        let details = candidates
-            .find(|details| adds_up(file, details))
-            .or(is_undated_sheet.then_some(&*sheets))?;
-        let beside = details.iter().map(|(at, _)| *at).collect();
-        Some(Doubt::new(WarningCode::SummaryTable, index, beside))
-    });
-    doubts.collect()
+        let start = position.saturating_sub(NEIGHBOURS_MAX);
+        let end = files.len().min(position + NEIGHBOURS_MAX + 1);
+        let mut neighbours = in_same_years(file, &files[start..end]);
+        neighbours.retain(|(other_index, _)| *other_index != index);
+        if let Some(details) = summarised_tables(file, &neighbours) {
+            doubts.push(Doubt::new(WarningCode::SummaryTable, index, details));
+        }
+    }
+    doubts
+}
+
+/// Returns the tables that have dates in the same calendar years as `file`, or no dates.
+fn in_same_years<'f>(
+    file: &IncludedFile,
+    others: &[(usize, &'f IncludedFile)],
+) -> Vec<(usize, &'f IncludedFile)> {
+    let Some(days) = file.days() else { return others.to_vec() };
+    let years = days.widened(12);
+    let is_near =
+        |other: &IncludedFile| other.days().is_none_or(|days| years.overlap(days).is_some());
+    others.iter().copied().filter(|(_, other)| is_near(other)).collect()
+}
+
+/// Returns the numbers of the tables among `others` that `summary` appears to summarise.
+fn summarised_tables(
+    summary: &IncludedFile,
+    others: &[(usize, &IncludedFile)],
+) -> Option<Vec<usize>> {
+    let sibling_sheets: Vec<_> =
+        others.iter().copied().filter(|(_, other)| other.edition == summary.edition).collect();
+    let is_undated_among_dated =
+        summary.days().is_none() && sibling_sheets.iter().any(|(_, sheet)| sheet.days().is_some());
+
+    // The details may be in one other table, in the same file's other sheets, or in all others.
+    let mut candidates = others.chunks(1).chain([&*sibling_sheets, others]);
+    let details = match candidates.find(|details| adds_up(summary, details)) {
+        Some(details) => details,
+        None if is_undated_among_dated => &sibling_sheets,
+        None => return None,
+    };
+    Some(details.iter().map(|(index, _)| *index).collect())
 }
 
 fn adds_up(summary: &IncludedFile, details: &[(usize, &IncludedFile)]) -> bool {

@@ -36,35 +36,40 @@ impl Services {
         self: &Arc<Self>,
         state: &MultiFileTable,
     ) -> Result<Arc<CombinedTable>, CombineError> {
-        let id = TableId::from(state);
-        let work = async {
-            if self.has_state(id) {
-                return self.table(id).await;
-            }
-            let turn = Arc::clone(&self.earlier_turn).lock_owned().await;
-            if self.has_state(id) {
-                drop(turn);
-                return self.table(id).await;
-            }
-
-            let (reply, result) = oneshot::channel();
-            let services = Arc::clone(self);
-            let state = state.clone();
-            let build = async move {
-                let began = Instant::now();
-                reply.send(services.add_state(state).await).ok();
-                sleep(began.elapsed().min(PAUSE_MAX)).await;
-                drop(turn);
-            };
-            self.tasks().spawn_cancellable("earlier table", OnPanic::current().scope(build));
-            result.await.unwrap_or(Err(CombineError::Building))
-        };
-
-        match timeout(REQUEST_MAX, work).await {
+        match timeout(REQUEST_MAX, self.find_or_build_state(state)).await {
+            Err(_elapsed) => Err(CombineError::Building),
             // It was evicted, or has just lost an edition. The next request finds out which.
-            Err(_) | Ok(Err(CombineError::Gone)) => Err(CombineError::Building),
+            Ok(Err(CombineError::Gone)) => Err(CombineError::Building),
             Ok(result) => result,
         }
+    }
+
+    async fn find_or_build_state(
+        self: &Arc<Self>,
+        state: &MultiFileTable,
+    ) -> Result<Arc<CombinedTable>, CombineError> {
+        let id = TableId::from(state);
+        if self.has_state(id) {
+            return self.table(id).await;
+        }
+        let turn = Arc::clone(&self.earlier_turn).lock_owned().await;
+        // Another request may have built it during the wait.
+        if self.has_state(id) {
+            drop(turn);
+            return self.table(id).await;
+        }
+
+        let (reply, result) = oneshot::channel();
+        let services = Arc::clone(self);
+        let state = state.clone();
+        let build_and_pause = async move {
+            let began = Instant::now();
+            reply.send(services.add_state(state).await).ok();
+            sleep(began.elapsed().min(PAUSE_MAX)).await;
+            drop(turn);
+        };
+        self.tasks().spawn_cancellable("earlier table", OnPanic::current().scope(build_and_pause));
+        result.await.unwrap_or(Err(CombineError::Building))
     }
 
     fn has_state(&self, id: TableId) -> bool {
@@ -76,8 +81,9 @@ impl Services {
         self: &Arc<Self>,
         state: MultiFileTable,
     ) -> Result<Arc<CombinedTable>, CombineError> {
-        let kept = self.by_last_use().into_iter().filter(|entry| entry.earlier.lock().is_some());
-        let surplus: Vec<_> = kept.skip(STATES_MAX - 1).collect();
+        let earlier_states =
+            self.tables_by_last_use().into_iter().filter(|entry| entry.earlier.lock().is_some());
+        let surplus: Vec<_> = earlier_states.skip(STATES_MAX - 1).collect();
         for evicted in surplus {
             let mut locked = Arc::clone(&evicted.state).lock_owned().await;
             blocking(move || evicted.clear(&mut locked)).await?;
@@ -100,7 +106,7 @@ impl Services {
         plan: &Plan,
         stored: &mut HashMap<Hash, PathBuf>,
     ) {
-        let mut others = self.by_last_use();
+        let mut others = self.tables_by_last_use();
         others.retain(|other| other.id != entry.id && other.id.shares_parts_with(entry.id));
         if others.is_empty() {
             return;

@@ -16,7 +16,7 @@ use parking_lot::Mutex;
 use tokio::sync::{Notify, Semaphore};
 
 use super::choice::{self, Choice};
-use super::folder::{Folder, PART};
+use super::folder::{Folder, PART, SealedFile};
 use super::merged::{self, Merged};
 use super::parts::{self, Parts};
 use super::plan::{Plan, Revision};
@@ -60,6 +60,12 @@ struct LatestUpdate {
     table: Option<Arc<CombinedTable>>,
 }
 
+impl LatestUpdate {
+    fn into_intact_table(self) -> Option<Arc<CombinedTable>> {
+        self.table.filter(|table| table.file.is_unchanged())
+    }
+}
+
 /// The state that only one update at a time may use.
 #[derive(Debug, Default)]
 pub(super) struct UpdateState {
@@ -70,6 +76,19 @@ pub(super) struct UpdateState {
     stored: HashMap<Hash, PathBuf>,
     merged: Option<Merged>,
     has_removed_leftovers: bool,
+}
+
+impl UpdateState {
+    /// Sets `merged` to the stored table with this key, or to `None` if there is none.
+    fn open_merged(&mut self, key: &Hash) {
+        let is_open = self
+            .merged
+            .as_ref()
+            .is_some_and(|merged| merged.file.key == *key && merged.file.is_unchanged());
+        if !is_open {
+            self.merged = self.stored.remove(key).and_then(|path| Merged::open(&path));
+        }
+    }
 }
 
 /// How far an update goes.
@@ -101,7 +120,7 @@ pub(super) struct Chosen {
     choice: Choice,
     plan: Arc<Plan>,
     generation: u64,
-    at: Timestamp,
+    current_at: Timestamp,
     as_of: Option<Timestamp>,
 }
 
@@ -164,7 +183,7 @@ impl TableEntry {
         if self.standby.key().is_none() {
             return Ok(None);
         }
-        Ok(self.plan(index)?.and_then(|(plan, _)| self.standby.under(&plan)))
+        Ok(self.plan(index)?.and_then(|(plan, _)| self.standby.table_under_plan(&plan)))
     }
 
     fn waits_for_files(&self, goal: UpdateGoal) -> bool {
@@ -185,10 +204,11 @@ impl TableEntry {
     /// Returns whether the background task has anything to do for it.
     pub(super) fn needs_update(&self, index: &Index, is_in_use: bool) -> bool {
         self.latest(index).is_none_or(|latest| {
-            let lacks_table = latest.table.is_none()
+            let is_merge_due = latest.table.is_none()
                 && !self.waits_for_files(UpdateGoal::Batched)
                 && !self.standby.is_resting();
-            latest.is_in_use != is_in_use || (is_in_use && lacks_table)
+            let has_changed_use = latest.is_in_use != is_in_use;
+            has_changed_use || (is_in_use && is_merge_due)
         })
     }
 
@@ -211,22 +231,14 @@ impl TableEntry {
         state: &mut UpdateState,
         goal: UpdateGoal,
     ) -> Result<UpdateStep, CombineError> {
-        let at = now();
+        let current_at = now();
         let Some((plan, revision)) = self.plan(&services.index)? else {
             self.clear(state)?;
             return Err(CombineError::Gone);
         };
 
-        let is_same_plan = state.plan.as_ref().is_some_and(|old| Arc::ptr_eq(old, &plan));
-        let before = if is_same_plan { self.latest.lock().clone() } else { None };
         let is_in_use = goal != UpdateGoal::Dormant;
-        if before.as_ref().is_none_or(|before| before.is_in_use != is_in_use) {
-            *self.latest.lock() = None;
-            self.keep_earlier(services, state, &plan);
-            self.remove_outdated(state, &plan)?;
-        }
-        state.plan = Some(Arc::clone(&plan));
-
+        let previous = self.adopt_plan(services, state, &plan, is_in_use)?;
         if is_in_use {
             services.link_parts(self, &plan, &mut state.stored);
             parts::start(services, self, &plan, &state.stored);
@@ -235,22 +247,13 @@ impl TableEntry {
             state.merged = None;
         }
 
-        let waits = self.waits_for_files(goal);
-        // The outcomes are read again until no stand-in ends, so that both are of one generation.
-        let (outcomes, generation) = loop {
-            let (outcomes, generation) = self.parts.outcomes();
-            if !state.stand_ins.prune(&outcomes) {
-                break (outcomes, generation);
-            }
-            self.remove_outdated(state, &plan)?;
-        };
-
-        let before = before.filter(|before| is_in_use && before.generation == generation);
-        let table =
-            before.and_then(|before| before.table).filter(|table| table.file.is_unchanged());
+        let waits_for_files = self.waits_for_files(goal);
+        let (outcomes, generation) = self.settle_stand_ins(state, &plan)?;
+        let reusable = previous.filter(|previous| is_in_use && previous.generation == generation);
+        let table = reusable.and_then(LatestUpdate::into_intact_table);
         *self.latest.lock() =
             Some(LatestUpdate { revision, generation, is_in_use, table: table.clone() });
-        if waits {
+        if waits_for_files {
             return Ok(UpdateStep::Waiting);
         }
         if let Some(table) = table {
@@ -258,16 +261,9 @@ impl TableEntry {
         }
 
         let choice = choice::choose(&state.stand_ins.apply(&plan), &outcomes);
-        let key = merged::key(&choice);
-        let is_current = state
-            .merged
-            .as_ref()
-            .is_some_and(|merged| merged.file.key == key && merged.file.is_unchanged());
-        if !is_current {
-            state.merged = state.stored.remove(&key).and_then(|path| Merged::open(&path));
-        }
-
-        let chosen = Chosen { choice, plan, generation, at, as_of: state.stand_ins.as_of() };
+        state.open_merged(&merged::key(&choice));
+        let chosen =
+            Chosen { choice, plan, generation, current_at, as_of: state.stand_ins.as_of() };
         Ok(match &state.merged {
             Some(merged) => {
                 UpdateStep::Ready(self.publish(services, merged, chosen, Duration::ZERO))
@@ -277,15 +273,59 @@ impl TableEntry {
         })
     }
 
+    /// Makes the folder follow a plan. Returns the last update, if that followed the same plan.
+    fn adopt_plan(
+        &self,
+        services: &Services,
+        state: &mut UpdateState,
+        plan: &Arc<Plan>,
+        is_in_use: bool,
+    ) -> std::io::Result<Option<LatestUpdate>> {
+        let is_same_plan = state.plan.as_ref().is_some_and(|old| Arc::ptr_eq(old, plan));
+        let previous = if is_same_plan { self.latest.lock().clone() } else { None };
+
+        let is_unchanged =
+            previous.as_ref().is_some_and(|previous| previous.is_in_use == is_in_use);
+        if !is_unchanged {
+            *self.latest.lock() = None;
+            self.retain_earlier_versions(services, state, plan);
+            self.remove_outdated(state, plan)?;
+        }
+        state.plan = Some(Arc::clone(plan));
+        Ok(previous)
+    }
+
+    /// Drops the stand-ins that are no longer needed. Returns the parts' outcomes and their generation.
+    fn settle_stand_ins(
+        &self,
+        state: &mut UpdateState,
+        plan: &Plan,
+    ) -> std::io::Result<(HashMap<Hash, parts::Outcome>, u64)> {
+        // The outcomes are read again until no stand-in ends, so that both are of one generation.
+        loop {
+            let (outcomes, generation) = self.parts.outcomes();
+            let has_pruned = state.stand_ins.prune(&outcomes);
+            if !has_pruned {
+                return Ok((outcomes, generation));
+            }
+            self.remove_outdated(state, plan)?;
+        }
+    }
+
     /// Decides which earlier editions, and which earlier table, are kept under a new plan.
-    fn keep_earlier(&self, services: &Services, state: &mut UpdateState, plan: &Arc<Plan>) {
+    fn retain_earlier_versions(
+        &self,
+        services: &Services,
+        state: &mut UpdateState,
+        plan: &Arc<Plan>,
+    ) {
         if !services.has_room(self.parts.bytes()) {
             state.stand_ins = StandIns::default();
             self.standby.clear();
         } else if let Some(old) = &state.plan {
             state.stand_ins.replan(old, plan, &self.parts.outcomes().0);
         }
-        self.standby.under(plan);
+        self.standby.table_under_plan(plan);
     }
 
     /// Deletes the earlier version to make room.
@@ -311,7 +351,7 @@ impl TableEntry {
             if kind == PART {
                 is_kept(key)
             } else {
-                Some(*key) == standby || merged::is_within(path, is_kept)
+                Some(*key) == standby || merged::has_only_parts(path, is_kept)
             }
         })?;
         state.merged.take_if(|merged| !state.stored.contains_key(&merged.file.key));
@@ -327,23 +367,21 @@ impl TableEntry {
     ) -> Result<Option<Arc<CombinedTable>>, CombineError> {
         let choice = &chosen.choice;
         let began = Instant::now();
-        if self.forget_damaged(choice, false) {
+        if self.forget_damaged_parts(choice, SealedFile::is_unchanged) {
             return Ok(None);
         }
 
-        if !services.has_room(choice.part_bytes()) {
-            self.standby.clear();
-        }
-        // Queries that are running keep their open file.
-        let standby = self.standby.key();
-        state.stored = self.folder.retain(|key, kind, _| kind == PART || Some(*key) == standby)?;
-        services.make_room(self, choice.part_bytes()).map_err(|shortage| match shortage {
-            Shortage::Temporary => CombineError::Building,
-            Shortage::Lasting => CombineError::NoRoom,
-        })?;
+        self.make_room_for_merge(services, state, choice.part_bytes())?;
 
         let merged = match Merged::write(services, &self.folder, choice) {
-            Err(_) if self.forget_damaged(choice, true) => return Ok(None),
+            // Reading every part in full is costly, so it is done only to explain a failure.
+            Err(_)
+                if self.forget_damaged_parts(choice, |file| {
+                    file.is_unchanged() && file.is_intact()
+                }) =>
+            {
+                return Ok(None);
+            }
             merged => merged?,
         };
         let took = began.elapsed();
@@ -357,11 +395,34 @@ impl TableEntry {
         Ok(Some(table))
     }
 
-    /// Forgets the parts that have changed on the disk. Returns whether there are any.
-    fn forget_damaged(&self, choice: &Choice, reads_all: bool) -> bool {
+    /// Deletes the merged tables, except a standby that there is room for, and evicts others if needed.
+    fn make_room_for_merge(
+        &self,
+        services: &Services,
+        state: &mut UpdateState,
+        bytes: u64,
+    ) -> Result<(), CombineError> {
+        if !services.has_room(bytes) {
+            self.standby.clear();
+        }
+        // Queries that are running keep their open file.
+        let standby = self.standby.key();
+        state.stored = self.folder.retain(|key, kind, _| kind == PART || Some(*key) == standby)?;
+        services.make_room(self, bytes).map_err(|shortage| match shortage {
+            Shortage::Temporary => CombineError::Building,
+            Shortage::Lasting => CombineError::NoRoom,
+        })
+    }
+
+    /// Forgets the parts that fail a check. Returns whether there are any.
+    fn forget_damaged_parts(
+        &self,
+        choice: &Choice,
+        is_sound: impl Fn(&SealedFile) -> bool,
+    ) -> bool {
         let files = choice.included.iter().map(|included| &included.file);
-        let damaged = files.filter(|file| !file.is_unchanged() || (reads_all && !file.is_intact()));
-        let damaged: Vec<Hash> = damaged.map(|file| file.key).collect();
+        let damaged: Vec<Hash> =
+            files.filter(|file| !is_sound(file)).map(|file| file.key).collect();
         self.parts.retain(|key| !damaged.contains(key));
         !damaged.is_empty()
     }
@@ -372,12 +433,12 @@ impl TableEntry {
         services: &Services,
         merged: &Merged,
         chosen: Chosen,
-        took: Duration,
+        merge_duration: Duration,
     ) -> Arc<CombinedTable> {
-        let Chosen { choice, plan, generation, at, as_of } = chosen;
+        let Chosen { choice, plan, generation, current_at, as_of } = chosen;
         let table = merged.describe(choice, as_of);
         if table.table.rows() as u64 >= services.batch_rows {
-            self.standby.set(&table, plan, at, took);
+            self.standby.set(&table, plan, current_at, merge_duration);
         } else {
             self.standby.clear();
         }

@@ -37,7 +37,7 @@ pub(super) struct Folder {
 }
 
 /// Returns the key and the extension in the name `KEY.EXTENSION`, or `KEY.HASH.export`.
-fn parse(path: &Path) -> Option<(Hash, &str)> {
+fn parse_file_name(path: &Path) -> Option<(Hash, &str)> {
     let (key, rest) = path.file_name()?.to_str()?.split_once('.')?;
     let kind = match rest.split_once('.') {
         Some((_, EXPORT)) => EXPORT,
@@ -97,7 +97,7 @@ impl Folder {
         // Exports come last, because they are kept only if their table is.
         paths.sort_by_key(|path| path.extension().is_some_and(|extension| extension == EXPORT));
         for path in &paths {
-            let Some((key, kind)) = parse(path) else { continue };
+            let Some((key, kind)) = parse_file_name(path) else { continue };
             if kind == EXPORT && kept.contains_key(&key) {
                 bytes += path.metadata().map_or(0, |metadata| metadata.len());
             } else if kind != EXPORT && is_kept(&key, kind, path) {
@@ -114,7 +114,7 @@ impl Folder {
     /// Deletes the drafts and exports of an earlier process, and the files of earlier releases.
     pub(super) fn remove_leftovers(&self) -> io::Result<()> {
         for path in list_folder(&self.path)? {
-            if parse(&path).is_none_or(|(_, kind)| kind == EXPORT) {
+            if parse_file_name(&path).is_none_or(|(_, kind)| kind == EXPORT) {
                 unless_missing(fs::remove_file(&path))?;
             }
         }
@@ -158,7 +158,7 @@ pub(super) struct SealedFile {
 impl SealedFile {
     /// Verifies a stored file, and deletes it if it is damaged. Reads the whole file.
     pub(super) fn verify(path: &Path) -> Option<Self> {
-        let (key, _) = parse(path)?;
+        let (key, _) = parse_file_name(path)?;
         match examine(path) {
             Ok(stamp) => return Some(Self { path: path.to_owned(), key, stamp }),
             Err(error) if error.kind() == io::ErrorKind::NotFound => return None,
@@ -202,17 +202,23 @@ impl SealedFile {
         self.path.with_file_name(format!("{}.{key}.{EXPORT}", self.key))
     }
 
-    pub(super) fn keep_export(&self, key: &Hash, draft: &Draft) -> io::Result<PathBuf> {
-        let path = self.export_path(key);
+    /// Deletes the oldest exports in its folder, until there is room for one more.
+    fn evict_old_exports(&self) -> io::Result<()> {
         let mut exports = list_folder(self.path.parent().unwrap_or(&self.path))?;
-        exports.retain(|other| parse(other).is_some_and(|(_, kind)| kind == EXPORT));
-        exports.sort_by_cached_key(|other| {
-            other.metadata().and_then(|metadata| metadata.modified()).ok()
+        exports.retain(|path| parse_file_name(path).is_some_and(|(_, kind)| kind == EXPORT));
+        exports.sort_by_cached_key(|path| {
+            path.metadata().and_then(|metadata| metadata.modified()).ok()
         });
-        for other in exports.iter().rev().skip(EXPORTS_MAX - 1) {
-            unless_missing(fs::remove_file(other))?;
+        for old_export in exports.iter().rev().skip(EXPORTS_MAX - 1) {
+            unless_missing(fs::remove_file(old_export))?;
         }
+        Ok(())
+    }
 
+    pub(super) fn keep_export(&self, key: &Hash, draft: &Draft) -> io::Result<PathBuf> {
+        self.evict_old_exports()?;
+
+        let path = self.export_path(key);
         fs::rename(draft.path(), &path)?;
         // Rows may have been withdrawn while the export was written.
         if !self.path.exists() {

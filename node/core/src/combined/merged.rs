@@ -55,8 +55,11 @@ pub(super) struct Merged {
 }
 
 /// Hashes everything that determines the rows of these tables, which is the same on every node.
-fn rows_hash<'a>(specification: &Specification, all: impl Iterator<Item = &'a Included>) -> Hash {
-    let sources = all.map(|Included { source, instructions, .. }| {
+fn rows_hash<'a>(
+    specification: &Specification,
+    included: impl Iterator<Item = &'a Included>,
+) -> Hash {
+    let sources = included.map(|Included { source, instructions, .. }| {
         let IncludedFile { participant, file, table, edition, .. } = source;
         let names = (&participant.publisher, &participant.agency_name);
         (names, participant.named.dataset, file, table, edition, instructions)
@@ -71,7 +74,7 @@ pub(super) fn key(choice: &Choice) -> Hash {
 }
 
 /// Returns whether a stored table has only rows from parts that are kept.
-pub(super) fn is_within(path: &Path, is_kept: impl Fn(&Hash) -> bool) -> bool {
+pub(super) fn has_only_parts(path: &Path, is_kept: impl Fn(&Hash) -> bool) -> bool {
     let read =
         CheckedFile::open(path).and_then(|file| trailer::read::<Trailer>(&file, TRAILER_BYTES_MAX));
     read.is_ok_and(|(trailer, _)| {
@@ -104,24 +107,25 @@ impl Merged {
         let Specification { definition, title, .. } = &*choice.specification;
         let parts = choice.included.iter().map(|included| open_part(services, included));
         let mut parts = parts.collect::<io::Result<PartList>>()?;
-        let fits = parts.retain_fitting(definition);
+        let fits_by_part = parts.retain_fitting(definition);
 
         let draft = folder.draft()?;
         let out = BufWriter::with_capacity(WRITE_BYTES, File::create(draft.path())?);
         let mut out = ChecksumWriter::new(out);
         let scratch = tempfile::tempfile_in(draft.path().with_file_name(""))?;
         let combined = match &choice.own_columns {
-            Some(own) => {
-                parts.date_snapshots(|file| own.table.snapshot_of(file));
-                parts.combine_files(&own.layout, scratch, &mut out)?
+            Some(own_columns) => {
+                parts.date_snapshots(|file| own_columns.table.snapshot_of(file));
+                parts.combine_files(&own_columns.layout, scratch, &mut out)?
             }
             None => parts.combine(definition, title, scratch, &mut out)?,
         };
 
         // There are counts only for the merged parts. `None` marks a part that did not fit.
         let mut counts = combined.duplicates.into_iter().zip(combined.equal_rows);
-        let counts_by_part =
-            fits.iter().map(|is_merged| is_merged.then(|| counts.next().unwrap_or_default()));
+        let counts_by_part = fits_by_part
+            .iter()
+            .map(|is_merged| is_merged.then(|| counts.next().unwrap_or_default()));
         let trailer = Trailer {
             copies_bytes: combined.copies_bytes,
             parts: choice.included.iter().map(|included| included.file.key.into()).collect(),
@@ -147,8 +151,10 @@ impl Merged {
 
         let mut included = Vec::new();
         for (mut table, duplicates) in chosen.into_iter().zip(&self.duplicates) {
-            if let Some(duplicates) = duplicates {
-                (table.source.duplicates, table.source.equal_rows) = *duplicates;
+            // Only a table that has fitted in the merged one has counts.
+            if let Some((duplicate_keys, equal_rows)) = *duplicates {
+                table.source.duplicates = duplicate_keys;
+                table.source.equal_rows = equal_rows;
                 included.push(table);
             } else {
                 let IncludedFile { participant, file, .. } = table.source;
@@ -191,7 +197,7 @@ impl Merged {
             tally: Arc::clone(&self.tally),
             fingerprint: OnceLock::new(),
         };
-        table.doubts = doubts::find(&table.filled());
+        table.doubts = doubts::find(&table.files_with_rows());
         table.finish()
     }
 }

@@ -111,7 +111,7 @@ impl MergedFiles {
 
     /// Describes the rows that a query has met. It reads the disk.
     pub(crate) fn basis(&self, mut tally: Tally) -> Result<Basis, QueryError> {
-        let files = self.filled();
+        let files = self.files_with_rows();
         tally.files.resize(files.len(), FileTally::default());
         for (file, counts) in files.iter().zip(&mut tally.files) {
             counts.repeats.retain(|kind, _| file.repeats_matter(*kind));
@@ -123,7 +123,7 @@ impl MergedFiles {
             let time = self.specification.definition.time_column().unwrap_or_default();
             (Basis::of_file(&self.table, &tally)?, tally.scope.days(time))
         };
-        basis.warnings.splice(..0, self.about_files(&tally, &days));
+        basis.warnings.splice(..0, self.file_warnings(&tally, &days));
         Ok(basis.set_notes_apart())
     }
 }
@@ -157,83 +157,82 @@ impl MissingData {
 impl CombinedTable {
     /// Returns the warnings about a list of all rows and columns.
     pub(super) fn about_all_files(&self) -> Vec<Warning> {
-        [self.about_files(&self.tally, &DayRange::ALL.into()), self.about_all_periods()].concat()
+        [self.file_warnings(&self.tally, &DayRange::ALL.into()), self.about_all_periods()].concat()
     }
 
     /// `days` are those that the query selects.
-    fn about_files(&self, tally: &Tally, days: &DaySet) -> Vec<Warning> {
-        let files = self.filled();
-        let mut met = Vec::new();
+    fn file_warnings(&self, tally: &Tally, days: &DaySet) -> Vec<Warning> {
+        let files = self.files_with_rows();
+        let mut queried_files = Vec::new();
         for (file, counts) in files.iter().zip(&tally.files) {
             if counts.selected > 0 || counts.unjudged.rows > 0 {
-                met.push(*file);
+                queried_files.push(*file);
             }
         }
 
-        let mut warnings = self.about_missing_files();
-        warnings.extend(self.about_columns(&met, &tally.columns));
-        warnings.extend(self.about_repeats(&files, tally));
-        warnings.extend(self.about_doubts(&files, tally, days));
-        warnings.extend(about_units(&met));
-        warnings.extend(self.about_skipped_files());
-        warnings.extend(self.inherited_warnings(&met, tally));
+        let mut warnings = self.missing_file_warnings();
+        warnings.extend(self.missing_column_warning(&queried_files, &tally.columns));
+        warnings.extend(self.repeated_row_warning(&files, tally));
+        warnings.extend(self.doubt_warnings(&files, tally, days));
+        warnings.extend(unit_warning(&queried_files));
+        warnings.extend(self.skipped_file_warnings());
+        warnings.extend(self.inherited_warnings(&queried_files, tally));
         warnings
     }
 
     /// A partial table is partial for every query.
-    fn about_missing_files(&self) -> Vec<Warning> {
+    fn missing_file_warnings(&self) -> Vec<Warning> {
         let mut by_reason = BTreeMap::<_, Vec<&MissingData>>::new();
         for missing in &self.missing {
             by_reason.entry(missing.reason.code()).or_default().push(missing);
         }
-        let warnings = by_reason.into_values().filter_map(|same_reason| {
-            let first = same_reason.first()?;
-            let files = same_reason.iter().filter_map(|missing| missing.file.as_ref());
-            let mut warning = if first.reason.makes_partial() {
-                let texts = (
-                    "Tabellen är ofullständig: rader från {} saknas.",
-                    "The table is partial: rows from {} are missing.",
-                );
-                naming(WarningCode::Partial, files, texts)
-            } else {
-                naming(WarningCode::LinkedOnly, files, ("{} är inte med.", "{} is not included."))
-            }?;
-            append(&mut warning.message, &first.reason_for_part());
-            Some(warning)
-        });
-        warnings.collect()
+        by_reason.values().filter_map(|same_reason| warning_for_same_reason(same_reason)).collect()
     }
 
+    /// Returns each used column that some of the files lack, with the names of those files.
     fn columns_lacking_in<'a>(
         &'a self,
         files: &[&'a IncludedFile],
-        is_used: impl Fn(&str) -> bool,
+        used_columns: &BTreeSet<String>,
     ) -> Vec<(&'a str, BTreeSet<&'a str>)> {
         let terms = &self.specification.definition.columns;
-        let narrow = files.iter().filter(|file| file.report.mapping.matched.len() < terms.len());
-        let mut columns_by_file = Vec::new();
-        for file in narrow {
-            let columns = file.report.mapping.matched.iter().map(|matched| matched.term.as_str());
-            columns_by_file.push((file.file.as_str(), columns.collect::<BTreeSet<_>>()));
+        let mut incomplete_files = Vec::new();
+        for file in files {
+            let matched = &file.report.mapping.matched;
+            if matched.len() < terms.len() {
+                let columns: BTreeSet<_> =
+                    matched.iter().map(|column| column.term.as_str()).collect();
+                incomplete_files.push((file.file.as_str(), columns));
+            }
         }
 
-        // A column without any value, such as one after a trailing comma, is no loss.
-        let has_values =
-            |name: &&str| self.table.field(name).is_some_and(dela_tables::Field::has_values);
-        let used = terms.iter().map(|term| term.name.as_str()).filter(|name| is_used(name));
-        let lacking = used.map(|name| {
-            let without = columns_by_file.iter().filter(|(_, columns)| !columns.contains(name));
-            (name, without.map(|(file, _)| *file).collect::<BTreeSet<_>>())
-        });
-        lacking.filter(|(name, files)| !files.is_empty() && has_values(name)).collect()
+        let mut lacking = Vec::new();
+        for term in terms.iter().filter(|term| used_columns.contains(&term.name)) {
+            let column = term.name.as_str();
+            let without_column =
+                incomplete_files.iter().filter(|(_, columns)| !columns.contains(column));
+            let file_names: BTreeSet<_> = without_column.map(|(name, _)| *name).collect();
+            // A column without any value, such as one after a trailing comma, is no loss.
+            if !file_names.is_empty()
+                && self.table.field(column).is_some_and(dela_tables::Field::has_values)
+            {
+                lacking.push((column, file_names));
+            }
+        }
+        lacking
     }
 
     /// Returns a warning if files with rows in the result lack columns that it uses.
-    fn about_columns(&self, met: &[&IncludedFile], used: &BTreeSet<String>) -> Option<Warning> {
+    fn missing_column_warning(
+        &self,
+        queried_files: &[&IncludedFile],
+        used_columns: &BTreeSet<String>,
+    ) -> Option<Warning> {
         /// More columns than this are named together, and not each with its own files.
         const DETAILED_MAX: usize = 3;
 
-        let lacking = self.columns_lacking_in(met, |name| used.contains(name));
+        let lacking = self.columns_lacking_in(queried_files, used_columns);
+        let &(first_column, _) = lacking.first()?;
         let mut message = sentence(
             "Filerna har olika kolumner, och där en kolumn saknas är cellerna tomma.",
             "The files have different columns, and the cells are empty where a column is missing.",
@@ -241,21 +240,13 @@ impl CombinedTable {
 
         let columns_per_sentence = if lacking.len() > DETAILED_MAX { lacking.len() } else { 1 };
         for group in lacking.chunks(columns_per_sentence) {
-            let columns = listed(group.iter().map(|(name, _)| name))?;
-            let files = listed(group.iter().flat_map(|(_, files)| files))?;
-            let (swedish, english) =
-                if group.len() > 1 { ("någon av ", "some of ") } else { ("", "") };
-            let detail = sentence(
-                format!("I {} saknas {swedish}{}.", files.swedish, columns.swedish),
-                format!("Missing from {}: {english}{}.", files.english, columns.english),
-            );
-            append(&mut message, &detail);
+            append(&mut message, &missing_columns_sentence(group)?);
         }
-        Some(Warning::from_code(WarningCode::ColumnsDiffer, message).about(lacking.first()?.0))
+        Some(Warning::from_code(WarningCode::ColumnsDiffer, message).about(first_column))
     }
 
     /// Returns a warning if selected rows are equal to selected rows of another file.
-    fn about_repeats(&self, files: &[&IncludedFile], tally: &Tally) -> Option<Warning> {
+    fn repeated_row_warning(&self, files: &[&IncludedFile], tally: &Tally) -> Option<Warning> {
         let mut copies = Vec::new();
         for (file, counts) in files.iter().zip(&tally.files) {
             if let Some(portion) = counts.repeats.get(&Repeat::AtPublisher)
@@ -274,29 +265,43 @@ impl CombinedTable {
         Some(counted(warning, &copies, &self.table, tally))
     }
 
-    fn about_doubts(&self, files: &[&IncludedFile], tally: &Tally, days: &DaySet) -> Vec<Warning> {
-        let is_selected =
-            |index: &usize| tally.files.get(*index).is_some_and(|file| file.selected > 0);
-        let warnings = DOUBTS.into_iter().filter_map(|(code, swedish, english)| {
-            let mut doubted = Vec::new();
-            for doubt in
-                self.doubts.iter().filter(|doubt| doubt.code == code && is_selected(&doubt.file))
-            {
-                // A doubt that compares files applies only if the query selects rows from both
-                // sides.
-                let other = doubt.beside.iter().copied().find(is_selected);
-                let lacks_other_file = other.is_none() && !doubt.beside.is_empty();
-                if !lacks_other_file && !doubt.days.intersection(days).is_empty() {
-                    doubted.extend(other);
-                    doubted.push(doubt.file);
-                }
-            }
-            naming(code, doubted.into_iter().map(|index| &files[index].file), (swedish, english))
-        });
-        warnings.collect()
+    fn doubt_warnings(
+        &self,
+        files: &[&IncludedFile],
+        tally: &Tally,
+        days: &DaySet,
+    ) -> Vec<Warning> {
+        let mut warnings = Vec::new();
+        for (code, swedish, english) in DOUBTS {
+            let doubted = self.doubted_files(code, tally, days);
+            let names = doubted.into_iter().map(|index| &files[index].file);
+            warnings.extend(naming(code, names, (swedish, english)));
+        }
+        warnings
     }
 
-    fn about_skipped_files(&self) -> impl Iterator<Item = Warning> {
+    /// Returns the numbers of the files that have selected rows, and a doubt of one kind about `days`.
+    fn doubted_files(&self, code: WarningCode, tally: &Tally, days: &DaySet) -> Vec<usize> {
+        let is_selected =
+            |index: &usize| tally.files.get(*index).is_some_and(|file| file.selected > 0);
+
+        let mut doubted = Vec::new();
+        for doubt in &self.doubts {
+            if doubt.code != code || !is_selected(&doubt.file) {
+                continue;
+            }
+            // A doubt that compares files applies only if the query selects rows from both sides.
+            let other_file = doubt.beside.iter().copied().find(is_selected);
+            let lacks_other_file = other_file.is_none() && !doubt.beside.is_empty();
+            if !lacks_other_file && !doubt.days.intersection(days).is_empty() {
+                doubted.extend(other_file);
+                doubted.push(doubt.file);
+            }
+        }
+        doubted
+    }
+
+    fn skipped_file_warnings(&self) -> impl Iterator<Item = Warning> {
         let differing: Vec<_> = self.differing.iter().map(|skipped| &skipped.file).collect();
         let equal = self.skipped.iter().filter(|skipped| skipped.same_as.is_some());
         let counted_once = naming(
@@ -315,61 +320,110 @@ impl CombinedTable {
     }
 
     /// Passes on the files' own warnings: one of each kind, with the files that have it.
-    fn inherited_warnings(&self, met: &[&IncludedFile], tally: &Tally) -> Vec<Warning> {
-        let used = &tally.columns;
-        let is_figure = tally.has_totals || tally.has_averages;
-        // A sum has a warning of its own, if it includes a total and its parts.
-        let is_added = tally.summed.is_some() || tally.has_averages;
-        let filled = self.filled();
-        let counts = filled.iter().zip(&tally.files);
-        let with_last_row: BTreeSet<&str> = counts
-            .filter(|(_, counts)| counts.has_last_row_and_more)
-            .map(|(file, _)| file.file.as_str())
-            .collect();
+    fn inherited_warnings(&self, queried_files: &[&IncludedFile], tally: &Tally) -> Vec<Warning> {
+        let mut kinds = self.relevant_warnings_by_kind(queried_files, tally).into_iter();
+        let first_kinds = kinds.by_ref().take(FILE_WARNINGS_MAX);
+        let mut warnings: Vec<_> =
+            first_kinds.filter_map(|by_file| join_warnings(&by_file)).collect();
 
-        let mut kinds = BTreeMap::<_, Vec<(&str, &Warning)>>::new();
-        for file in &self.sources {
-            let is_met = met.iter().any(|other| core::ptr::eq(*other, file));
-            for warning in &file.report.warnings {
-                // A figure counts the masked rows that it meets.
-                if warning.is(WarningCode::Redacted) && is_figure {
-                    continue;
-                }
-                if warning.is(WarningCode::TotalRow)
-                    && (is_added || !with_last_row.contains(file.file.as_str()))
-                {
-                    continue;
-                }
-
-                // A file whose rows or cells are misread or hidden may lack the rows that were asked for.
-                let is_about_values =
-                    warning.is_any_of(&[WarningCode::OddCells, WarningCode::TypesDiffer]);
-                let is_relevant = warning
-                    .column
-                    .as_ref()
-                    .is_none_or(|name| used.contains(name) && (is_met || !is_about_values));
-                if is_relevant {
-                    let kind = (&warning.code, &warning.column);
-                    kinds.entry(kind).or_default().push((&file.file, warning));
-                }
-            }
-        }
-
-        let mut kinds = kinds.into_values();
-        let shown =
-            kinds.by_ref().take(FILE_WARNINGS_MAX).filter_map(|by_file| join_warnings(&by_file));
-        let mut warnings: Vec<_> = shown.collect();
         let texts = (
             "Det finns fler varningar om {}. De visas om filen öppnas för sig.",
             "There are more warnings about {}. Open a file on its own to see them.",
         );
-        warnings.extend(naming(
-            WarningCode::FileWarnings,
-            kinds.flatten().map(|(file, _)| file),
-            texts,
-        ));
+        let files_with_more = kinds.flatten().map(|(file, _)| file);
+        warnings.extend(naming(WarningCode::FileWarnings, files_with_more, texts));
         warnings
     }
+
+    /// Returns the files' own warnings that concern a query, each with the name of its file. Those with
+    /// the same code and column are of one kind.
+    fn relevant_warnings_by_kind(
+        &self,
+        queried_files: &[&IncludedFile],
+        tally: &Tally,
+    ) -> Vec<Vec<(&str, &Warning)>> {
+        let with_last_row = self.files_with_last_row_selected(tally);
+
+        let mut by_kind = BTreeMap::<_, Vec<(&str, &Warning)>>::new();
+        for file in &self.sources {
+            let selection = FileSelection {
+                has_rows: queried_files.iter().any(|queried| core::ptr::eq(*queried, file)),
+                has_last_row_and_more: with_last_row.contains(file.file.as_str()),
+            };
+            for warning in &file.report.warnings {
+                if concerns_query(warning, selection, tally) {
+                    let kind = (&warning.code, &warning.column);
+                    by_kind.entry(kind).or_default().push((&file.file, warning));
+                }
+            }
+        }
+        by_kind.into_values().collect()
+    }
+
+    /// Returns the names of the files whose last row is selected together with others.
+    fn files_with_last_row_selected(&self, tally: &Tally) -> BTreeSet<&str> {
+        let files = self.files_with_rows().into_iter().zip(&tally.files);
+        files
+            .filter(|(_, counts)| counts.has_last_row_and_more)
+            .map(|(file, _)| file.file.as_str())
+            .collect()
+    }
+}
+
+/// Which rows of one file a query has met.
+#[derive(Clone, Copy)]
+struct FileSelection {
+    has_rows: bool,
+    has_last_row_and_more: bool,
+}
+
+/// Returns whether a file's own warning belongs in the result of a query.
+fn concerns_query(warning: &Warning, selection: FileSelection, tally: &Tally) -> bool {
+    // A figure counts the masked rows that it meets.
+    let is_figure = tally.has_totals || tally.has_averages;
+    if warning.is(WarningCode::Redacted) && is_figure {
+        return false;
+    }
+
+    // A sum has a warning of its own, if it includes a total and its parts.
+    let adds_values = tally.summed.is_some() || tally.has_averages;
+    let lists_total_row = selection.has_last_row_and_more && !adds_values;
+    if warning.is(WarningCode::TotalRow) && !lists_total_row {
+        return false;
+    }
+
+    // A file whose rows or cells are misread or hidden may lack the rows that were asked for.
+    let Some(column) = &warning.column else { return true };
+    let is_about_values = warning.is_any_of(&[WarningCode::OddCells, WarningCode::TypesDiffer]);
+    tally.columns.contains(column) && (selection.has_rows || !is_about_values)
+}
+
+/// Returns one warning about the files that are missing for the same reason.
+fn warning_for_same_reason(missing: &[&MissingData]) -> Option<Warning> {
+    let first = missing.first()?;
+    let files = missing.iter().filter_map(|missing| missing.file.as_ref());
+    let mut warning = if first.reason.makes_partial() {
+        let texts = (
+            "Tabellen är ofullständig: rader från {} saknas.",
+            "The table is partial: rows from {} are missing.",
+        );
+        naming(WarningCode::Partial, files, texts)?
+    } else {
+        naming(WarningCode::LinkedOnly, files, ("{} är inte med.", "{} is not included."))?
+    };
+    append(&mut warning.message, &first.reason_for_part());
+    Some(warning)
+}
+
+/// Returns a sentence that names some columns, and the files that lack any of them.
+fn missing_columns_sentence(lacking: &[(&str, BTreeSet<&str>)]) -> Option<Sentence> {
+    let columns = listed(lacking.iter().map(|(column, _)| column))?;
+    let files = listed(lacking.iter().flat_map(|(_, files)| files))?;
+    let (swedish, english) = if lacking.len() > 1 { ("någon av ", "some of ") } else { ("", "") };
+    Some(sentence(
+        format!("I {} saknas {swedish}{}.", files.swedish, columns.swedish),
+        format!("Missing from {}: {english}{}.", files.english, columns.english),
+    ))
 }
 
 /// Joins the warnings of one kind from several files. Their numbers may differ, so one is quoted.
@@ -392,7 +446,7 @@ fn join_warnings(by_file: &[(&str, &Warning)]) -> Option<Warning> {
 }
 
 /// Returns a warning if only some files say that their amounts are in thousands, or the like.
-fn about_units(files: &[&IncludedFile]) -> Option<Warning> {
+fn unit_warning(files: &[&IncludedFile]) -> Option<Warning> {
     let first = &files.first()?.profile.assumed_unit;
     if files.iter().all(|file| file.profile.assumed_unit == *first) {
         return None;

@@ -14,13 +14,14 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use blake3::Hash;
-use dela_files::{Contents, Files, Instructions};
+use dela_files::{Contents, Draft, Files, Instructions};
+use dela_tables::WarningCode;
 use dela_tables::combine::Profile;
 use dela_tables::limits::COMBINED_PARTS_MAX;
 use dela_tables::specification::Report;
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep};
-use tokio_util::sync::DropGuard;
+use tokio_util::sync::{CancellationToken, DropGuard};
 
 use super::entry::TableEntry;
 use super::folder::{PART, SealedFile};
@@ -56,6 +57,12 @@ pub(super) struct PartTable {
     pub(super) report: Arc<Report>,
 }
 
+impl PartTable {
+    pub(super) fn has_warning(&self, code: WarningCode) -> bool {
+        self.report.warnings.iter().any(|warning| warning.is(code))
+    }
+}
+
 /// The conformed tables of one edition.
 #[derive(Debug)]
 pub(super) struct Part {
@@ -78,6 +85,28 @@ impl Part {
             TableOutcome::Unreadable => Err(Absence::Unreadable),
         });
         Ok(Self { file, tables: tables.collect(), report_bytes })
+    }
+
+    /// Returns the tables that are conformed, with their indices in the edition.
+    pub(super) fn conformed_tables(&self) -> impl Iterator<Item = (usize, &PartTable)> {
+        self.tables
+            .iter()
+            .enumerate()
+            .filter_map(|(index, table)| Some((index, table.as_ref().ok()?)))
+    }
+
+    /// Returns whether a table, or some of its rows, is left out because of a limit.
+    pub(super) fn exceeds_limit(&self) -> bool {
+        self.tables.iter().any(|table| match table {
+            Ok(table) => table.has_warning(WarningCode::RowsLeftOut),
+            Err(reason) => *reason == Absence::TooLarge,
+        })
+    }
+
+    /// Returns whether the edition, or a member of it, cannot be read as a table.
+    pub(super) fn is_partly_unreadable(&self) -> bool {
+        self.tables.is_empty()
+            || self.tables.iter().any(|table| matches!(table, Err(Absence::Unreadable)))
     }
 }
 
@@ -110,7 +139,7 @@ struct Slots {
 pub(super) struct Parts(watch::Sender<Slots>);
 
 impl Slots {
-    fn count(&mut self) {
+    fn recount(&mut self) {
         self.generation += 1;
         self.awaited = self.by_key.values().filter(|slot| slot.is_awaited).count();
         let sizes = self.by_key.values().map(|slot| Sizes::of(&slot.outcome));
@@ -187,10 +216,40 @@ impl Parts {
             slots.by_key.retain(|key, _| is_kept(key));
             let is_changed = slots.by_key.len() < before;
             if is_changed {
-                slots.count();
+                slots.recount();
             }
             is_changed
         });
+    }
+
+    /// Gives each file of the plan a slot unless it has one. Returns those files, each with the token that
+    /// is cancelled when its slot is dropped.
+    fn add_slots(
+        &self,
+        plan: &Plan,
+        node_stop: &CancellationToken,
+    ) -> Vec<(PlannedFile, CancellationToken)> {
+        let mut new_files = Vec::new();
+        self.0.send_if_modified(|slots| {
+            for file in plan.wanted_files() {
+                slots.by_key.entry(file.key).or_insert_with(|| {
+                    let stop = node_stop.child_token();
+                    new_files.push((file.clone(), stop.clone()));
+                    Slot {
+                        outcome: Err(Absence::Pending),
+                        is_awaited: true,
+                        _task: stop.drop_guard(),
+                    }
+                });
+            }
+            let is_changed = !new_files.is_empty();
+            if is_changed {
+                slots.recount();
+                slots.progress_at = Some(Instant::now());
+            }
+            is_changed
+        });
+        new_files
     }
 
     /// Records an outcome. Returns whether the file is still wanted.
@@ -200,7 +259,8 @@ impl Parts {
             let Some(slot) = slots.by_key.get_mut(key) else { return false };
             is_wanted = true;
 
-            let is_same = matches!((&slot.outcome, &outcome), (Err(old), Err(new)) if old == new);
+            let is_same_failure =
+                matches!((&slot.outcome, &outcome), (Err(old), Err(new)) if old == new);
             let was_awaited = core::mem::take(&mut slot.is_awaited);
             slots.sizes = slots.sizes.minus(Sizes::of(&slot.outcome)).plus(Sizes::of(&outcome));
             slot.outcome = outcome;
@@ -208,7 +268,9 @@ impl Parts {
                 slots.awaited -= 1;
                 slots.progress_at = Some(Instant::now());
             }
-            slots.generation += u64::from(!is_same || was_awaited);
+            if was_awaited || !is_same_failure {
+                slots.generation += 1;
+            }
             true
         });
         is_wanted
@@ -222,28 +284,15 @@ pub(super) fn start(
     plan: &Plan,
     stored: &HashMap<Hash, PathBuf>,
 ) {
-    let mut jobs = Vec::new();
-    entry.parts.0.send_if_modified(|slots| {
-        for file in plan.wanted_files() {
-            slots.by_key.entry(file.key).or_insert_with(|| {
-                let stop = services.stop.child_token();
-                jobs.push((file.clone(), stop.clone()));
-                Slot { outcome: Err(Absence::Pending), is_awaited: true, _task: stop.drop_guard() }
-            });
-        }
-        if !jobs.is_empty() {
-            slots.count();
-            slots.progress_at = Some(Instant::now());
-        }
-        !jobs.is_empty()
-    });
+    let new_files = entry.parts.add_slots(plan, &services.stop);
 
-    let shared = LazyCell::new(|| Arc::new(Task::Usable((*plan.specification.definition).clone())));
-    for (file, stop) in jobs {
+    let default_task =
+        LazyCell::new(|| Arc::new(Task::Usable((*plan.specification.definition).clone())));
+    for (file, stop) in new_files {
         let job = PartJob {
             services: Arc::clone(services),
             entry: Arc::clone(entry),
-            task: file.task.clone().unwrap_or_else(|| Arc::clone(&shared)),
+            task: file.task.clone().unwrap_or_else(|| Arc::clone(&default_task)),
             stored: stored.get(&file.key).cloned(),
             file,
         };
@@ -296,162 +345,192 @@ async fn space_freed(mut free_bytes: watch::Receiver<u64>, before: Option<u64>) 
 
 impl PartJob {
     async fn run(self: Arc<Self>) {
-        let mut peers = self.services.new_peers.subscribe();
+        let mut new_peers = self.services.new_peers.subscribe();
         let mut failures = 0_u32;
-        let mut retry_turn = None;
-        let mut is_asked = false;
+        let mut retry_permit = None;
+        let mut is_requested = false;
         loop {
-            peers.mark_unchanged();
-            is_asked |= self.entry.is_requested();
-            let request = self.entry.requested.notified();
-            let attempt = Box::pin(self.attempt(is_asked)).await;
-            drop(retry_turn.take());
+            // A peer or a request that arrives during the attempt must end the wait after it.
+            new_peers.mark_unchanged();
+            is_requested |= self.entry.is_requested();
+            let next_request = self.entry.requested.notified();
+
+            let attempt = Box::pin(self.attempt(is_requested)).await;
+            drop(retry_permit.take());
             let reason = match attempt {
                 Ok(Attempt::Recorded) => return,
                 Ok(Attempt::NeedsRequest) => {
-                    self.entry.parts.record(&self.file.key, Err(Absence::Pending));
-                    self.services.wake.notify_one();
-                    request.await;
-                    is_asked = true;
+                    self.record_absence(Absence::Pending);
+                    next_request.await;
+                    is_requested = true;
                     continue;
                 }
                 Err(reason) => reason,
             };
 
             // A full disk fails any step, also in a worker, whose error does not name the cause.
-            let free = self.services.free_bytes_if_short(self.file.bytes);
-            let reason =
-                if free.is_some() && !reason.is_temporary() { Absence::LowDisk } else { reason };
-            self.entry.parts.record(&self.file.key, Err(reason));
-            self.services.wake.notify_one();
-            if reason != Absence::Pending {
-                self.services.failures.fetch_add(1, Ordering::Relaxed);
-            }
+            let low_free_bytes = self.services.free_bytes_if_short(self.file.bytes);
+            let blames_disk = low_free_bytes.is_some() && !reason.is_temporary();
+            let reason = if blames_disk { Absence::LowDisk } else { reason };
+            self.record_absence(reason);
 
             if reason.is_temporary() {
                 failures = failures.saturating_add(1);
                 tokio::select! {
                     () = sleep(RETRY.pause(failures)) => {}
-                    Ok(()) = peers.changed() => {}
-                    () = space_freed(self.services.free_bytes.subscribe(), free) => {}
+                    Ok(()) = new_peers.changed() => {}
+                    () = space_freed(self.services.free_bytes.subscribe(), low_free_bytes) => {}
                 }
             } else {
                 sleep(RETRY_MAX).await;
             }
-            retry_turn = self.services.retries.acquire().await.ok();
+            retry_permit = self.services.retries.acquire().await.ok();
+        }
+    }
+
+    /// Records why the file has no part. Anything but a wait counts as a failure.
+    fn record_absence(&self, reason: Absence) {
+        self.entry.parts.record(&self.file.key, Err(reason));
+        self.services.wake.notify_one();
+        if reason != Absence::Pending {
+            self.services.failures.fetch_add(1, Ordering::Relaxed);
         }
     }
 
     /// Makes and records the part. Unless the table was requested, another agency's file is
     /// parsed with the small allowance.
-    async fn attempt(self: &Arc<Self>, is_asked: bool) -> Result<Attempt, Absence> {
+    async fn attempt(self: &Arc<Self>, is_requested: bool) -> Result<Attempt, Absence> {
         let services = &self.services;
-        let turn = (self.entry.reads.acquire().await, services.reads.acquire().await);
-        let (shared, how) = match self.blocking(Self::find).await? {
+        let read_permits = (self.entry.reads.acquire().await, services.reads.acquire().await);
+        let (edition, instructions) = match self.blocking(Self::find_local_source).await? {
             LocalSource::Part => return Ok(Attempt::Recorded),
             LocalSource::Tables(tables) => return self.conform(tables).await,
             LocalSource::Edition(edition) => *edition,
         };
-        drop(turn);
+        drop(read_permits);
 
         // These are held to the end, so that the cache does not fill with files that wait.
-        let _of_agency = services.fetches_of_agency.acquire(self.file.named.agency).await;
-        let _fetch = services.fetches.acquire().await;
-        if !is_asked {
-            let is_parsed = Box::pin(services.files.prefetch(&shared, &how)).await;
-            if !is_parsed.map_err(|error| self.explain(&error))? {
+        let _agency_permit = services.fetches_of_agency.acquire(self.file.named.agency).await;
+        let _fetch_permit = services.fetches.acquire().await;
+        if !is_requested {
+            let is_parsed = Box::pin(services.files.prefetch(&edition, &instructions)).await;
+            if !is_parsed.map_err(|error| self.absence_reason(&error))? {
                 return Ok(Attempt::NeedsRequest);
             }
         }
 
-        let read = Box::pin(services.files.read(&shared, how, 0)).await;
-        let (files, _) = read.map_err(|error| self.explain(&error))?;
+        let first_table = 0;
+        let read = Box::pin(services.files.read(&edition, instructions, first_table)).await;
+        let (files, _) = read.map_err(|error| self.absence_reason(&error))?;
         let tables = self.blocking(move |job| job.open_tables(&files)).await?;
-        let _turn = services.reads.acquire().await;
+        let _read_permit = services.reads.acquire().await;
         self.conform(tables.ok_or(Absence::Pending)?).await
     }
 
-    fn find(&self) -> Result<LocalSource, Absence> {
-        let Services { index, files, .. } = &*self.services;
-        let file = &self.file;
-        let stored = self.stored.as_deref().and_then(SealedFile::verify);
-        if let Some(part) = stored.and_then(|stored| Part::read(stored).ok()) {
-            return self.record(part).map(|()| LocalSource::Part);
+    fn find_local_source(&self) -> Result<LocalSource, Absence> {
+        if let Some(part) = self.stored_part() {
+            self.record(part)?;
+            return Ok(LocalSource::Part);
         }
-        self.demand_room(0, 0)?;
+        self.demand_room(Sizes::default())?;
 
         // If the edition or its schema has just changed, the next plan replaces this task.
-        let mut servable = servable_editions(index, file.named).into_iter().flatten();
-        let editions =
-            servable.find(|shared| shared.name == file.name).map(|shared| shared.editions);
-        let edition = editions.into_iter().flatten().find(|edition| edition.file == file.edition);
-        let edition = edition.ok_or(Absence::Pending)?;
-        let how = instructions(index, file.named, &file.name, &edition).ok();
-        let how = how.filter(|how| how.key() == file.instructions).ok_or(Absence::Pending)?;
+        let (edition, instructions) = self.planned_edition().ok_or(Absence::Pending)?;
+        let folder = self
+            .services
+            .files
+            .local_folder(&edition)
+            .map_err(|error| self.absence_reason(&error))?;
+        if let Some(folder) = folder
+            && let Ok(Some(tables)) = self.open_tables(&folder)
+        {
+            return Ok(LocalSource::Tables(tables));
+        }
+        Ok(LocalSource::Edition(Box::new((edition, instructions))))
+    }
 
-        let shared = SharedEdition { named: file.named, name: file.name.clone(), edition };
-        let folder = files.local_folder(&shared).map_err(|error| self.explain(&error))?;
-        Ok(match folder.and_then(|folder| self.open_tables(&folder).ok().flatten()) {
-            Some(tables) => LocalSource::Tables(tables),
-            None => LocalSource::Edition(Box::new((shared, how))),
-        })
+    /// Returns the part that was already on the disk, if it is intact.
+    fn stored_part(&self) -> Option<Part> {
+        let file = SealedFile::verify(self.stored.as_deref()?)?;
+        Part::read(file).ok()
+    }
+
+    /// Returns the edition and its instructions, if both are still those of the plan.
+    fn planned_edition(&self) -> Option<(SharedEdition, Instructions)> {
+        let index = &self.services.index;
+        let planned = &self.file;
+        let servable_files = servable_editions(index, planned.named)?;
+        let file = servable_files.into_iter().find(|file| file.name == planned.name)?;
+        let edition = file.editions.into_iter().find(|edition| edition.file == planned.edition)?;
+
+        let instructions = instructions(index, planned.named, &planned.name, &edition).ok()?;
+        if instructions.key() != planned.instructions {
+            return None;
+        }
+        Some((
+            SharedEdition { named: planned.named, name: planned.name.clone(), edition },
+            instructions,
+        ))
     }
 
     /// Opens the stored tables, if they are intact and were read by the planned instructions.
     fn open_tables(&self, files: &Files) -> Result<Option<File>, Absence> {
-        let open = || -> io::Result<_> {
-            let mut file = files.open_tables(&self.file.edition)?;
-            let contents = Contents::read(&mut file)?;
-            file.rewind()?;
-            let is_current = contents.key == self.file.instructions;
-            Ok(is_current.then_some((file, contents)))
-        };
-        match open().ok().flatten() {
-            Some((_, contents)) if contents.is_interrupted => Err(Absence::Unreadable),
-            opened => Ok(opened.map(|(file, _)| file)),
+        let Ok(mut file) = files.open_tables(&self.file.edition) else { return Ok(None) };
+        let Ok(contents) = Contents::read(&mut file) else { return Ok(None) };
+        if file.rewind().is_err() || contents.key != self.file.instructions {
+            return Ok(None);
         }
+        if contents.is_interrupted {
+            return Err(Absence::Unreadable);
+        }
+        Ok(Some(file))
     }
 
     /// Conforms a file's tables in the sandbox, and stores and records the result as a part.
     async fn conform(self: &Arc<Self>, tables: File) -> Result<Attempt, Absence> {
         let bytes = tables.metadata().map_or(0, |metadata| metadata.len());
-        let draft = self.blocking(move |job| {
-            job.demand_room(bytes, 0)?;
-            if !job.services.has_room(bytes) {
-                job.entry.delete_standby().map_err(|error| job.failed(&error))?;
-            }
-            job.services.make_room(&job.entry, bytes).map_err(|shortage| match shortage {
-                Shortage::Temporary => Absence::Pending,
-                Shortage::Lasting => Absence::TooLarge,
-            })?;
-            job.entry.folder.draft().map_err(|error| job.failed(&error))
-        });
-        let draft = draft.await?;
+        let draft = self.blocking(move |job| job.draft_with_room(bytes)).await?;
 
         let sandbox = self.services.files.publisher.readers();
         let conformed = sandbox.conform(&self.task, tables, draft.path());
-        conformed.await.map_err(|error| self.failed(&error))?;
+        conformed.await.map_err(|error| self.log_failure(&error))?;
         self.services.parts_made.fetch_add(1, Ordering::Relaxed);
 
-        self.blocking(move |job| {
-            let sealed = job.entry.folder.seal(&draft, &job.file.key, PART);
-            job.record(sealed.and_then(Part::read).map_err(|error| job.failed(&error))?)
-        })
-        .await?;
+        self.blocking(move |job| job.seal_and_record(&draft)).await?;
         Ok(Attempt::Recorded)
     }
 
+    /// Makes room for a part of `bytes`, and returns the place to write it to.
+    fn draft_with_room(&self, bytes: u64) -> Result<Draft, Absence> {
+        self.demand_room(Sizes { file_bytes: bytes, report_bytes: 0 })?;
+        if !self.services.has_room(bytes) {
+            self.entry.delete_standby().map_err(|error| self.log_failure(&error))?;
+        }
+        self.services.make_room(&self.entry, bytes).map_err(|shortage| match shortage {
+            Shortage::Temporary => Absence::Pending,
+            Shortage::Lasting => Absence::TooLarge,
+        })?;
+        self.entry.folder.draft().map_err(|error| self.log_failure(&error))
+    }
+
+    fn seal_and_record(&self, draft: &Draft) -> Result<(), Absence> {
+        let sealed = self.entry.folder.seal(draft, &self.file.key, PART);
+        let part = sealed.and_then(Part::read).map_err(|error| self.log_failure(&error))?;
+        self.record(part)
+    }
+
     /// Fails if the parts would take more than half of the room. The merged table needs the rest.
-    fn demand_room(&self, file_bytes: u64, report_bytes: u64) -> Result<(), Absence> {
+    fn demand_room(&self, added: Sizes) -> Result<(), Absence> {
         let used = self.entry.parts.0.borrow().sizes;
-        let fits = used.file_bytes.saturating_add(file_bytes) < self.services.room_bytes / 2
-            && used.report_bytes + report_bytes <= REPORT_BYTES_MAX;
+        let fits = used.file_bytes.saturating_add(added.file_bytes) < self.services.room_bytes / 2
+            && used.report_bytes + added.report_bytes <= REPORT_BYTES_MAX;
         if fits { Ok(()) } else { Err(Absence::TooLarge) }
     }
 
     fn record(&self, part: Part) -> Result<(), Absence> {
         let file = part.file.clone();
-        let room = self.demand_room(part.file.bytes(), part.report_bytes);
+        let room =
+            self.demand_room(Sizes { file_bytes: file.bytes(), report_bytes: part.report_bytes });
         if room.is_err() || !self.entry.parts.record(&self.file.key, Ok(Arc::new(part))) {
             file.remove();
         }
@@ -460,7 +539,7 @@ impl PartJob {
     }
 
     /// Converts a failure to read an edition to the reason why its file is absent from the table.
-    fn explain(&self, error: &EditionError) -> Absence {
+    fn absence_reason(&self, error: &EditionError) -> Absence {
         match error {
             EditionError::Cache(CacheError::Nowhere(_)) | EditionError::Lost => {
                 Absence::Unreachable
@@ -469,15 +548,15 @@ impl PartJob {
                 match error.kind() {
                     io::ErrorKind::NotFound => Absence::Pending,
                     io::ErrorKind::FileTooLarge | io::ErrorKind::StorageFull => Absence::TooLarge,
-                    _ => self.failed(error),
+                    _ => self.log_failure(error),
                 }
             }
             EditionError::Cache(_) | EditionError::Reading => Absence::Pending,
-            other => self.failed(other),
+            other => self.log_failure(other),
         }
     }
 
-    fn failed(&self, error: &dyn std::error::Error) -> Absence {
+    fn log_failure(&self, error: &dyn std::error::Error) -> Absence {
         let dataset = self.file.named.dataset;
         let name = self.file.name.as_str();
         tracing::warn!(%error, %dataset, name, "cannot add a file to a combined table");

@@ -30,7 +30,7 @@ use crate::files::availability::{is_served, servable_editions};
 use crate::files::cache::DatasetRef;
 use crate::files::tables::{instructions, usable_editions};
 use crate::query::calendar::Calendar;
-use crate::query::file_groups::MultiFileTable;
+use crate::query::file_groups::{FileGroups, MultiFileTable};
 use crate::query::gaps::{Gap, GapReason};
 use crate::query::listings::columns::fits_none;
 use crate::query::specifications::{DatasetKey, Participant, Specification};
@@ -39,7 +39,7 @@ use crate::sandbox::conform::Task;
 
 mod multi_file;
 
-pub(super) use multi_file::own_columns;
+pub(super) use multi_file::columns_of_state;
 
 /// The most bytes of files in one combined table, all of which the node fetches and reads. The
 /// ledgers of 290 municipalities for a year have about 25 GiB.
@@ -190,29 +190,26 @@ impl Plan {
             return Ok(old.cloned());
         }
 
-        let mut now = Revision::now(index)?;
-        let id = match id {
-            TableId::Specification(id) => id,
+        let now = Revision::now(index)?;
+        match id {
+            TableId::Specification(id) => Self::update_for_specification(index, id, old, now),
             TableId::MultiFile(dataset, name) => {
-                return multi_file::update(
-                    index,
-                    dataset,
-                    &|groups| multi_file::find(groups, name),
-                    old,
-                    now,
-                );
+                let find_table = |groups: &FileGroups<'_>| multi_file::find(groups, name);
+                multi_file::update(index, dataset, &find_table, old, now)
             }
             TableId::Earlier(dataset, _) => {
-                return multi_file::update(
-                    index,
-                    dataset,
-                    &|groups| groups.same_state(earlier?),
-                    old,
-                    now,
-                );
+                let find_table = |groups: &FileGroups<'_>| groups.same_state(earlier?);
+                multi_file::update(index, dataset, &find_table, old, now)
             }
-        };
+        }
+    }
 
+    fn update_for_specification(
+        index: &Index,
+        id: EntityId,
+        old: Option<&(Arc<Self>, Revision)>,
+        mut now: Revision,
+    ) -> Result<Option<(Arc<Self>, Revision)>, IndexError> {
         index.demand_ready()?;
         let specifications = index.specifications()?;
         let Some(specification) = specifications.into_iter().find(|candidate| candidate.id == id)
@@ -223,14 +220,14 @@ impl Plan {
         // If the rules and the specification are the same, only the changed datasets are read
         // again.
         let mut reused = None;
-        if let Some((plan, then)) = old
-            && then.has_same_rules(&now)
+        if let Some((plan, old_revision)) = old
+            && old_revision.has_same_rules(&now)
             && plan.specification.digest == specification.digest
-            && let Some(changes) = then.changes(index)?
+            && let Some(changes) = old_revision.changes(index)?
         {
             let mut outdated = plan.outdated_by(index, &changes)?;
-            outdated.participants |= then.has_expired() || then.gaps != now.gaps;
-            now.expires_at = if outdated.participants { None } else { then.expires_at };
+            outdated.participants |= old_revision.has_expired() || old_revision.gaps != now.gaps;
+            now.expires_at = if outdated.participants { None } else { old_revision.expires_at };
             if outdated.datasets.is_empty() && !outdated.participants {
                 return Ok(Some((Arc::clone(plan), now)));
             }
@@ -265,12 +262,8 @@ impl Plan {
                 outdated.datasets.insert(*entity);
                 outdated.participants = true;
             } else if !outdated.needs_search {
-                let joined = match index.specifications_of(agency, entity) {
-                    // Such a dataset is not in the search index either.
-                    Err(IndexError::Unreadable { .. }) => Vec::new(),
-                    joined => joined?,
-                };
-                outdated.needs_search = joined.iter().any(|one| one.id == specification.id);
+                outdated.needs_search =
+                    follows_specification(index, agency, entity, specification)?;
                 outdated.participants |= outdated.needs_search;
             }
         }
@@ -283,33 +276,18 @@ impl Plan {
         specification: Arc<Specification>,
         old: Option<(&Self, &Outdated)>,
     ) -> Result<(Self, bool), IndexError> {
-        let mut is_provisional = false;
-        let mut known = HashMap::new();
-        let participants = match old {
-            Some((plan, outdated)) if !outdated.participants => {
-                plan.datasets.iter().map(|(participant, _)| participant.clone()).collect()
-            }
-            _ => {
-                let waits = old.is_none_or(|(_, outdated)| outdated.needs_search);
-                is_provisional =
-                    if waits { !index.await_search()? } else { index.search_behind()? > 0 };
-                index.participants(&specification)?
-            }
+        let (participants, mut is_provisional) =
+            Self::current_participants(index, &specification, old)?;
+        let unchanged_files = match old {
+            Some((plan, outdated)) => plan.unchanged_files(outdated),
+            None => HashMap::new(),
         };
-
-        if let Some((plan, outdated)) = old {
-            let all =
-                plan.datasets.iter().map(|(participant, files)| (participant.named.dataset, files));
-            known.extend(
-                all.filter(|(id, files)| !outdated.datasets.contains(id) && !is_awaited(files)),
-            );
-        }
 
         let mut datasets = Vec::new();
         for participant in participants {
             let agency = participant.named.agency;
             let dataset = participant.named.dataset;
-            let files = match known.get(&dataset) {
+            let files = match unchanged_files.get(&dataset) {
                 Some(files) => Arc::clone(files),
                 None => Arc::new(files_of(index, &specification, DatasetRef { agency, dataset })?),
             };
@@ -319,16 +297,44 @@ impl Plan {
         Ok((Self::of(specification, datasets), is_provisional))
     }
 
+    /// Returns the datasets that follow a specification, and whether the search index may lack some.
+    fn current_participants(
+        index: &Index,
+        specification: &Specification,
+        old: Option<(&Self, &Outdated)>,
+    ) -> Result<(Vec<Participant>, bool), IndexError> {
+        if let Some((plan, outdated)) = old
+            && !outdated.participants
+        {
+            let participants = plan.datasets.iter().map(|(participant, _)| participant.clone());
+            return Ok((participants.collect(), false));
+        }
+
+        let waits_for_search = old.is_none_or(|(_, outdated)| outdated.needs_search);
+        let is_search_behind =
+            if waits_for_search { !index.await_search()? } else { index.search_behind()? > 0 };
+        Ok((index.participants(specification)?, is_search_behind))
+    }
+
+    /// Returns the files of each dataset that need not be read again.
+    fn unchanged_files(&self, outdated: &Outdated) -> HashMap<EntityId, &PlannedFiles> {
+        let by_dataset =
+            self.datasets.iter().map(|(participant, files)| (participant.named.dataset, files));
+        by_dataset
+            .filter(|(dataset, files)| !outdated.datasets.contains(dataset) && !is_awaited(files))
+            .collect()
+    }
+
     fn of(specification: Arc<Specification>, datasets: Vec<(Participant, PlannedFiles)>) -> Self {
-        let profile = |agency: &AgencyId| EntityId::of(agency, &profile_iri(agency));
+        let profile_of = |agency: &AgencyId| EntityId::of(agency, &profile_iri(agency));
         // These two collect the records whose change makes the plan outdated.
         let mut file_records = HashMap::new();
         let mut descriptions = HashSet::new();
-        descriptions.insert(profile(&specification.agency));
+        descriptions.insert(profile_of(&specification.agency));
         for (participant, files) in &datasets {
             let agency = participant.named.agency;
             let dataset = participant.named.dataset;
-            descriptions.extend([dataset, profile(&agency)]);
+            descriptions.extend([dataset, profile_of(&agency)]);
             let schemas = files.iter().flatten().map(|file| FileSchemas::iri(&dataset, &file.name));
             let iris = schemas.chain([Editions::iri(&dataset)]);
             file_records.extend(iris.map(|iri| (EntityId::of(&agency, &iri), dataset)));
@@ -336,7 +342,8 @@ impl Plan {
             file_records.insert(TableDetails::entity(&agency, &dataset), dataset);
         }
 
-        let wanted = within_limit(datasets.iter().flat_map(|(_, files)| files.iter().flatten()));
+        let wanted =
+            keys_within_limit(datasets.iter().flat_map(|(_, files)| files.iter().flatten()));
         Self {
             specification,
             datasets,
@@ -358,10 +365,35 @@ impl Plan {
         .collect()
     }
 
+    /// Returns whether it has a dataset, and the file of that dataset if one is named.
+    pub(super) fn lists(&self, dataset: &Participant, file_name: Option<&str>) -> bool {
+        let mut matching =
+            self.datasets.iter().filter(|(participant, _)| participant.named == dataset.named);
+        matching.any(|(_, files)| match file_name {
+            Some(name) => files.iter().flatten().any(|file| file.name == name),
+            None => true,
+        })
+    }
+
     /// Returns the files that are conformed.
     pub(super) fn wanted_files(&self) -> impl Iterator<Item = &PlannedFile> {
         let all = self.datasets.iter().flat_map(|(_, files)| files.iter().flatten());
         all.filter(|file| self.wanted.contains(&file.key))
+    }
+}
+
+/// Returns whether an entity is a dataset that follows a specification.
+fn follows_specification(
+    index: &Index,
+    agency: &AgencyId,
+    entity: &EntityId,
+    specification: &Specification,
+) -> Result<bool, IndexError> {
+    match index.specifications_of(agency, entity) {
+        Ok(followed) => Ok(followed.iter().any(|followed| followed.id == specification.id)),
+        // Such a dataset is not in the search index either.
+        Err(IndexError::Unreadable { .. }) => Ok(false),
+        Err(error) => Err(error),
     }
 }
 
@@ -372,23 +404,29 @@ fn is_awaited(files: &PlannedFiles) -> bool {
 
 /// Returns the keys of the files that fit [`SOURCE_BYTES_MAX`]. The agencies that share the most
 /// lose files first, so that none can displace the others.
-fn within_limit<'a>(files: impl Iterator<Item = &'a PlannedFile>) -> HashSet<Hash> {
-    let mut totals = HashMap::<AgencyId, u64>::new();
+fn keys_within_limit<'a>(files: impl Iterator<Item = &'a PlannedFile>) -> HashSet<Hash> {
+    // Each file is ranked by the bytes that its agency has shared, up to and including it.
+    let mut bytes_by_agency = HashMap::<AgencyId, u64>::new();
     let mut ranked = Vec::new();
     for file in files {
         let Content::Tables(tables) = file.content else { continue };
         let bytes = file.bytes.max(TABLE_BYTES_MIN.saturating_mul(tables as u64));
-        let total = totals.entry(file.named.agency).or_default();
-        *total = total.saturating_add(bytes);
-        ranked.push((*total, bytes, file.key));
+        let agency_bytes = bytes_by_agency.entry(file.named.agency).or_default();
+        *agency_bytes = agency_bytes.saturating_add(bytes);
+        ranked.push((*agency_bytes, bytes, file.key));
     }
+    ranked.sort_by_key(|(agency_bytes, ..)| *agency_bytes);
 
-    ranked.sort_by_key(|(total, ..)| *total);
-    let fitting = ranked.into_iter().scan(SOURCE_BYTES_MAX, |room, (_, bytes, key)| {
-        *room = room.checked_sub(bytes)?;
-        Some(key)
-    });
-    fitting.collect()
+    let mut room = SOURCE_BYTES_MAX;
+    let mut fitting = HashSet::new();
+    for (_, bytes, key) in ranked {
+        if bytes > room {
+            break;
+        }
+        room -= bytes;
+        fitting.insert(key);
+    }
+    fitting
 }
 
 /// Returns a dataset's planned files, sorted by name, or the reason why it contributes none.
@@ -398,8 +436,8 @@ fn files_of(
     named: DatasetRef,
 ) -> Result<Result<Vec<PlannedFile>, Absence>, IndexError> {
     let Some(files) = servable_editions(index, named) else {
-        let is_here = index.whole_catalogue(&named.agency).is_ok();
-        return Ok(Err(if is_here { Absence::Unreadable } else { Absence::Pending }));
+        let has_catalogue = index.whole_catalogue(&named.agency).is_ok();
+        return Ok(Err(if has_catalogue { Absence::Unreadable } else { Absence::Pending }));
     };
 
     let mut planned = Vec::new();
@@ -413,16 +451,20 @@ fn files_of(
     planned.sort_by(|a, b| a.name.cmp(&b.name));
     planned.dedup_by(|a, b| a.name == b.name);
     add_calendars(index, named, &files, &mut planned)?;
-    if !planned.is_empty() {
-        return Ok(Ok(planned));
+    if planned.is_empty() {
+        return Ok(Err(why_no_files(index, named)?));
     }
+    Ok(Ok(planned))
+}
 
+/// Returns the reason why a dataset has no file that may be served.
+fn why_no_files(index: &Index, named: DatasetRef) -> Result<Absence, IndexError> {
     let described = index.described(&DatasetName::Id(named.dataset));
     let is_public = described.is_ok_and(|dataset| !vocabulary::is_restricted(&dataset.description));
     if !is_public || !is_served(index, &named.agency) {
-        return Ok(Err(Absence::NotPublic));
+        return Ok(Absence::NotPublic);
     }
-    Ok(Err(if lacks_file_list(index, named)? { Absence::NoFileList } else { Absence::NoFile }))
+    Ok(if lacks_file_list(index, named)? { Absence::NoFileList } else { Absence::NoFile })
 }
 
 /// Gives the planned files the calendars of their tables.
@@ -432,9 +474,12 @@ fn add_calendars(
     files: &[DataFile],
     planned: &mut [PlannedFile],
 ) -> Result<(), IndexError> {
-    if index.reader().newest_of(&agency, &TableDetails::entity(&agency, &dataset))?.is_none() {
+    let table_details =
+        index.reader().newest_of(&agency, &TableDetails::entity(&agency, &dataset))?;
+    if table_details.is_none() {
         return Ok(());
     }
+
     for mut table in index.groups_among(DatasetKey { agency, dataset }, files)?.tables() {
         let calendar = table.calendar.take().map(Arc::new);
         for file in planned.iter_mut().filter(|file| table.has(&file.name)) {
@@ -449,15 +494,18 @@ fn lacks_file_list(index: &Index, named: DatasetRef) -> Result<bool, IndexError>
     let reader = index.reader();
     let DatasetRef { agency, dataset } = named;
     let removals = reader.removals().of(&agency);
-    if !removals.is_some_and(|set| set.removals().any(|removal| removal.dataset == dataset)) {
+    let has_removal =
+        removals.is_some_and(|set| set.removals().any(|removal| removal.dataset == dataset));
+    if !has_removal {
         return Ok(false);
     }
 
-    let is_whole = reader
+    // A complete catalogue has every list that its agency has signed.
+    let is_catalogue_complete = reader
         .catalogue(&agency)
-        .is_some_and(|held| held.head.as_ref().is_some_and(|head| held.fulfils(head)));
-    let list = EntityId::of(&agency, &Editions::iri(&dataset));
-    Ok(!is_whole && reader.newest_of(&agency, &list)?.is_none())
+        .is_some_and(|stored| stored.head.as_ref().is_some_and(|head| stored.fulfils(head)));
+    let file_list = EntityId::of(&agency, &Editions::iri(&dataset));
+    Ok(!is_catalogue_complete && reader.newest_of(&agency, &file_list)?.is_none())
 }
 
 fn planned_file(
@@ -466,20 +514,21 @@ fn planned_file(
     name: &str,
     edition: &Edition,
     editions: Vec<FileId>,
-    how: &Instructions,
+    read_by: &Instructions,
 ) -> PlannedFile {
     let definition = &specification.definition;
-    let schemas = if let Instructions::Signed(schemas) = how { schemas.as_slice() } else { &[] };
-    let tables = schemas.len().max(edition.tables.len());
-    let content = if tables == 0 {
+    let schemas =
+        if let Instructions::Signed(schemas) = read_by { schemas.as_slice() } else { &[] };
+    let table_count = schemas.len().max(edition.tables.len());
+    let content = if table_count == 0 {
         Content::NoTable
-    } else if fits_none(definition, schemas, tables) {
+    } else if fits_none(definition, schemas, table_count) {
         Content::OtherColumns
     } else {
-        Content::Tables(tables)
+        Content::Tables(table_count)
     };
 
-    let instructions = how.key();
+    let instructions = read_by.key();
     // Another version of Dela may conform the same file differently.
     let inputs = (dela_os::VERSION, specification.digest, named.dataset, name, edition.file);
     PlannedFile {
@@ -529,7 +578,7 @@ mod tests {
         let ledger = planned_file(modest_agency, "ledger.csv", 100 * TABLE_BYTES_MIN);
         files.push(ledger.clone());
 
-        let wanted = within_limit(files.iter());
+        let wanted = keys_within_limit(files.iter());
 
         assert!(wanted.contains(&ledger.key));
         // The limit holds 40,960 files of the minimum size, and the ledger takes the room of 100.
@@ -544,6 +593,6 @@ mod tests {
             planned_file(1, "b.csv", 1),
             planned_file(2, "a.csv", 1),
         ];
-        assert_eq!(within_limit(files.iter()), HashSet::from([files[2].key]));
+        assert_eq!(keys_within_limit(files.iter()), HashSet::from([files[2].key]));
     }
 }

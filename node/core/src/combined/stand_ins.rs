@@ -26,23 +26,28 @@ fn is_awaited(outcomes: &HashMap<Hash, Outcome>, key: &Hash) -> bool {
 impl StandIns {
     /// Follows a change from the plan `old` to `new`.
     pub(super) fn replan(&mut self, old: &Plan, new: &Plan, outcomes: &HashMap<Hash, Outcome>) {
-        let before = core::mem::take(&mut self.0).into_values();
+        let previous_stand_ins = core::mem::take(&mut self.0).into_values();
         if old.specification.digest != new.specification.digest {
             return;
         }
 
-        let newest = new.newest_by_edition();
-        let replaced = old.wanted_files().filter(|file| !new.wanted.contains(&file.key));
-        for (file, until) in before.chain(replaced.map(|file| (file.clone(), now()))) {
-            if let Some(successor) = newest.get(&(file.named.dataset, file.edition))
-                && new.wanted.contains(&successor.key)
-                && outcomes.get(&file.key).is_some_and(Result::is_ok)
-            {
-                // A new schema for the same bytes has no time of its own.
-                let is_new = successor.edition != file.edition;
-                let until = if is_new { until.min(successor.issued_at) } else { until };
-                self.0.insert(successor.key, (file, until));
+        let newest_by_edition = new.newest_by_edition();
+        let replaced_files = old.wanted_files().filter(|file| !new.wanted.contains(&file.key));
+        let candidates = previous_stand_ins.chain(replaced_files.map(|file| (file.clone(), now())));
+        for (file, mut current_until) in candidates {
+            let Some(successor) = newest_by_edition.get(&(file.named.dataset, file.edition)) else {
+                continue;
+            };
+            let has_part = outcomes.get(&file.key).is_some_and(Result::is_ok);
+            if !has_part || !new.wanted.contains(&successor.key) {
+                continue;
             }
+
+            // A new schema for the same bytes has no time of its own.
+            if successor.edition != file.edition {
+                current_until = current_until.min(successor.issued_at);
+            }
+            self.0.insert(successor.key, (file, current_until));
         }
     }
 

@@ -40,18 +40,22 @@ struct Version {
 }
 
 impl Version {
+    /// Returns whether a plan has the same specification, and still allows all its editions.
+    fn may_be_served_under(&self, plan: &Plan) -> bool {
+        let servable = plan.newest_by_edition();
+        let mut editions =
+            self.table.sources.iter().map(|file| (file.participant.named.dataset, file.edition));
+        self.table.specification.digest == plan.specification.digest
+            && editions.all(|edition| servable.contains_key(&edition))
+    }
+
     /// Compares it with a plan. Returns whether it may still be served.
     fn check(&mut self, plan: &Arc<Plan>) -> bool {
         if Arc::ptr_eq(&self.checked_plan, plan) {
             return true;
         }
 
-        let shared = plan.newest_by_edition();
-        let mut editions =
-            self.table.sources.iter().map(|file| (file.participant.named.dataset, file.edition));
-        if self.table.specification.digest != plan.specification.digest
-            || !editions.all(|edition| shared.contains_key(&edition))
-        {
+        if !self.may_be_served_under(plan) {
             return false;
         }
 
@@ -61,16 +65,9 @@ impl Version {
         table.gap_message.clone_from(&plan.gap_message);
 
         // The name of a removed file may be sensitive too.
-        let is_listed = |named, name: Option<&String>| {
-            let mut own =
-                plan.datasets.iter().filter(|(participant, _)| participant.named == named);
-            own.any(|(_, files)| {
-                name.is_none_or(|name| files.iter().flatten().any(|file| file.name == *name))
-            })
-        };
-        table.missing.retain(|absent| is_listed(absent.participant.named, absent.file.as_ref()));
+        table.missing.retain(|absent| plan.lists(&absent.participant, absent.file.as_deref()));
         for files in [&mut table.skipped, &mut table.differing] {
-            files.retain(|file| is_listed(file.participant.named, Some(&file.file)));
+            files.retain(|file| plan.lists(&file.participant, Some(&file.file)));
         }
 
         self.checked_table = table.finish();
@@ -81,20 +78,21 @@ impl Version {
 }
 
 impl Standby {
-    /// Keeps a table that followed a plan at some time, and whose merge has just taken `took`.
+    /// Keeps a table that followed a plan at some time, and whose merge has just taken `merge_duration`.
     pub(super) fn set(
         &self,
         table: &Arc<CombinedTable>,
         plan: Arc<Plan>,
         current_at: Timestamp,
-        took: Duration,
+        merge_duration: Duration,
     ) {
-        let mut kept = self.0.lock();
-        let (pause, rests_until) = match &*kept {
+        let mut version = self.0.lock();
+        // A table that is only described again has had no new merge, and keeps its pause.
+        let (pause, rests_until) = match &*version {
             Some(same) if same.table.file.key == table.file.key => (same.pause, same.rests_until),
-            _ => (REST_FACTOR * took, Instant::now() + REST_FACTOR * took),
+            _ => (REST_FACTOR * merge_duration, Instant::now() + REST_FACTOR * merge_duration),
         };
-        *kept = Some(Version {
+        *version = Some(Version {
             table: Arc::clone(table),
             current_at,
             checked_plan: plan,
@@ -111,38 +109,42 @@ impl Standby {
 
     /// Returns the key of its file.
     pub(super) fn key(&self) -> Option<Hash> {
-        self.0.lock().as_ref().map(|kept| kept.table.file.key)
+        self.0.lock().as_ref().map(|version| version.table.file.key)
     }
 
     /// Notes that a table is still current.
     pub(super) fn confirm(&self, table: &Arc<CombinedTable>) {
-        if let Some(kept) =
-            self.0.lock().as_mut().filter(|kept| Arc::ptr_eq(&kept.checked_table, table))
+        if let Some(version) =
+            self.0.lock().as_mut().filter(|version| Arc::ptr_eq(&version.checked_table, table))
         {
-            kept.current_at = now();
+            version.current_at = now();
         }
     }
 
     /// Returns the table if the current plan allows it, and otherwise forgets it.
-    pub(super) fn under(&self, plan: &Arc<Plan>) -> Option<Arc<CombinedTable>> {
-        let mut kept = self.0.lock();
-        kept.take_if(|kept| !(kept.table.file.is_unchanged() && kept.check(plan)));
-        kept.as_ref().map(|kept| Arc::clone(&kept.checked_table))
+    pub(super) fn table_under_plan(&self, plan: &Arc<Plan>) -> Option<Arc<CombinedTable>> {
+        let mut version = self.0.lock();
+        version.take_if(|version| !(version.table.file.is_unchanged() && version.check(plan)));
+        version.as_ref().map(|version| Arc::clone(&version.checked_table))
     }
 
     /// Returns whether the next merge should wait, so that more changes can gather.
     pub(super) fn is_resting(&self) -> bool {
-        self.0.lock().as_ref().is_some_and(|kept| {
-            let is_first_change =
-                kept.outdated_at.is_some_and(|at| at.elapsed() < kept.pause.min(FIRST_WAIT_MAX));
-            is_first_change || Instant::now() < kept.rests_until
+        self.0.lock().as_ref().is_some_and(|version| {
+            let is_first_change = version
+                .outdated_at
+                .is_some_and(|at| at.elapsed() < version.pause.min(FIRST_WAIT_MAX));
+            is_first_change || Instant::now() < version.rests_until
         })
     }
 
     /// Returns whether the next merge should no longer wait for files.
     pub(super) fn is_overdue(&self) -> bool {
-        let since =
-            self.0.lock().as_ref().and_then(|kept| Some(kept.outdated_at?.max(kept.rests_until)));
+        let since = self
+            .0
+            .lock()
+            .as_ref()
+            .and_then(|version| Some(version.outdated_at?.max(version.rests_until)));
         since.is_some_and(|since| since.elapsed() > GATHERING_MAX)
     }
 }

@@ -44,11 +44,11 @@ impl CombinedTable {
             .fields()
             .iter()
             .any(|field| field.is_time() && tally.columns.contains(field.key()));
-        let columns = if uses_time { self.period_columns()? } else { &[] };
-        let columns: Vec<&str> = columns.iter().map(String::as_str).collect();
+        let period_columns = if uses_time { self.period_columns()? } else { &[] };
+        let period_columns: Vec<&str> = period_columns.iter().map(String::as_str).collect();
 
         let coverage = self.admitted_coverage(gaps, tally);
-        let mut dating = Dating::new(&columns, tally, &coverage);
+        let mut dating = Dating::new(&period_columns, tally, &coverage);
         if let Some(group) = &mut dating.by_time
             && self.table.field(&group.column).is_some_and(has_years)
         {
@@ -67,15 +67,15 @@ impl CombinedTable {
         if !tally.files.iter().any(|file| file.is_ruled_out) {
             return Cow::Borrowed(&self.coverage);
         }
-        let files = self.filled().into_iter().zip(&tally.files);
+        let files = self.files_with_rows().into_iter().zip(&tally.files);
         let admitted = files.filter(|(_, counts)| !counts.is_ruled_out).map(|(file, _)| file);
         let mut coverage = coverage::of_parts(admitted, &[]);
 
         // A period is not missing because the query has left out its file.
-        for own in coverage.values_mut().filter_map(|own| own.stated.as_mut()) {
+        for admitted_gaps in coverage.values_mut().filter_map(|coverage| coverage.stated.as_mut()) {
             let is_gap = |hole: &DayRange| DaySet::from(*hole).without(&gaps.missing).is_empty();
-            own.missing = own.missing.ranges().filter(is_gap).collect();
-            own.partial = own.partial.intersection(&gaps.partial);
+            admitted_gaps.missing = admitted_gaps.missing.ranges().filter(is_gap).collect();
+            admitted_gaps.partial = admitted_gaps.partial.intersection(&gaps.partial);
         }
         Cow::Owned(coverage)
     }
@@ -107,18 +107,20 @@ impl CombinedTable {
     /// Returns whether most values of a column fall within the stated periods of their files, or
     /// shortly before them.
     fn follows_calendar(&self, field: &Field) -> Result<bool, QueryError> {
-        let days_of = |file: &&IncludedFile| {
-            let Some(DayRange { first, last, .. }) = file.stated_part().map(|part| part.period)
-            else {
-                return DaySet::from(DayRange::ALL);
-            };
-            let months = if field.column().kind() == Kind::Date { 1 } else { 12 };
-            DayRange::new(first - LAG_DAYS_MAX, last).widened(months).into()
-        };
-        let days: Vec<DaySet> = self.filled().iter().map(days_of).collect();
-        let within = self.table.rows_in_days(field.key(), &days)?.count();
-        Ok(2 * within > self.table.rows_with_value(field.key())?)
+        let files = self.files_with_rows();
+        let days_by_file: Vec<DaySet> =
+            files.iter().map(|file| expected_days(file, field)).collect();
+        let rows_in_period = self.table.rows_in_days(field.key(), &days_by_file)?.count();
+        Ok(2 * rows_in_period > self.table.rows_with_value(field.key())?)
     }
+}
+
+/// Returns the days that a file's values in a time column are on, if those follow its stated period.
+fn expected_days(file: &IncludedFile, field: &Field) -> DaySet {
+    let Some(part) = file.stated_part() else { return DayRange::ALL.into() };
+    // A column that has no dates has whole years.
+    let months = if field.column().kind() == Kind::Date { 1 } else { 12 };
+    DayRange::new(part.period.first - LAG_DAYS_MAX, part.period.last).widened(months).into()
 }
 
 /// Returns whether a column of the files has the years of their rows.

@@ -318,14 +318,15 @@ impl CombinedTable {
     /// half of the participating publishers are municipalities.
     pub fn absent_municipalities(&self) -> Option<Vec<&'static Municipality>> {
         let included = self.organisations();
-        let mut all = included.clone();
-        all.extend(
-            self.missing.iter().map(|missing| {
-                (&*missing.participant.publisher, &missing.participant.organisation)
-            }),
-        );
-        let municipal = all.values().filter_map(|publisher| publisher.municipal_code());
-        if all.is_empty() || municipal.count() * 2 < all.len() {
+        let mut participants = included.clone();
+        for MissingData { participant, .. } in &self.missing {
+            participants.insert(&participant.publisher, &participant.organisation);
+        }
+        let municipal_count =
+            participants.values().filter_map(|publisher| publisher.municipal_code()).count();
+        let is_mostly_municipal =
+            !participants.is_empty() && municipal_count * 2 >= participants.len();
+        if !is_mostly_municipal {
             return None;
         }
 
@@ -374,7 +375,7 @@ impl CombinedTable {
             let areas: Vec<_> = self
                 .organisations()
                 .into_values()
-                .map(|own| own.area.as_ref().map(|area| &area.code))
+                .map(|organisation| organisation.area.as_ref().map(|area| &area.code))
                 .collect();
 
             // Stated periods change the basis, but not the rows or the version.
@@ -384,9 +385,9 @@ impl CombinedTable {
             let calendars = self.sources.iter().map(|file| {
                 file.calendar.as_ref().map(|calendar| (calendar.length, calendar.has_snapshots))
             });
-            let stated: Vec<_> = periods.zip(calendars).collect();
+            let stated_periods: Vec<_> = periods.zip(calendars).collect();
             let title = &self.specification.title;
-            super::hash_of(&(self.sources_json(), title, &self.warnings, areas, stated))
+            super::hash_of(&(self.sources_json(), title, &self.warnings, areas, stated_periods))
         })
     }
 

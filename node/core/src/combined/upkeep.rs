@@ -52,23 +52,16 @@ pub(super) enum Shortage {
 
 impl Services {
     /// Runs until the node stops.
-    pub(super) async fn follow(self: Arc<Self>) {
-        // Tables that an earlier run left on the disk get entries, so that they are maintained too.
-        let root = self.root.clone();
-        for path in blocking(move || list_folder(&root)).await.unwrap_or_default() {
-            if let Some(id) = path.file_name().and_then(|name| TableId::parse(name.to_str()?))
-                && id.pool() == self.pool
-            {
-                self.entry(id);
-            }
-        }
+    pub(super) async fn run_upkeep(self: Arc<Self>) {
+        self.add_entries_for_stored_tables().await;
 
         let mut live = self.index.live();
         let mut peers = BTreeSet::new();
         loop {
             let connected: BTreeSet<_> =
                 live.borrow_and_update().peers.iter().map(|peer| peer.node).collect();
-            if !connected.is_subset(&peers) {
+            let has_new_peer = !connected.is_subset(&peers);
+            if has_new_peer {
                 self.new_peers.send_replace(());
             }
             peers = connected;
@@ -82,6 +75,19 @@ impl Services {
                 () = sleep(CHECKED_EVERY) => {}
                 () = self.wake.notified() => {}
                 changed = live.changed() => if changed.is_err() { return },
+            }
+        }
+    }
+
+    /// Gives entries to the tables that an earlier run left on the disk, so that they are maintained too.
+    async fn add_entries_for_stored_tables(&self) {
+        let root = self.root.clone();
+        for path in blocking(move || list_folder(&root)).await.unwrap_or_default() {
+            let id = path.file_name().and_then(|name| TableId::parse(name.to_str()?));
+            if let Some(id) = id
+                && id.pool() == self.pool
+            {
+                self.entry(id);
             }
         }
     }
@@ -103,7 +109,7 @@ impl Services {
     }
 
     /// Returns the tables, the most recently used first.
-    pub(super) fn by_last_use(&self) -> Vec<Arc<TableEntry>> {
+    pub(super) fn tables_by_last_use(&self) -> Vec<Arc<TableEntry>> {
         let mut entries: Vec<_> = self.entries.lock().values().cloned().collect();
         entries.sort_by_cached_key(|entry| Reverse(entry.used_at()));
         entries
@@ -111,24 +117,31 @@ impl Services {
 
     /// Starts an update of each table that needs one, unless one is running.
     fn update_all(self: &Arc<Self>) {
-        for (rank, entry) in self.by_last_use().into_iter().enumerate() {
+        for (rank, entry) in self.tables_by_last_use().into_iter().enumerate() {
             let is_recent = entry.used_at().is_some_and(|at| at.elapsed() < IN_USE_FOR);
             let is_in_use = is_recent && rank < IN_USE_MAX;
             if rank >= IN_USE_MAX {
                 entry.standby.clear();
             }
 
-            let is_due = rank >= TABLES_MAX || entry.needs_update(&self.index, is_in_use);
-            if is_due && !entry.is_updating.swap(true, Ordering::AcqRel) {
-                let goal = if is_in_use { UpdateGoal::Batched } else { UpdateGoal::Dormant };
-                let update = Arc::clone(self).update(entry, (rank < TABLES_MAX).then_some(goal));
-                self.tasks().spawn_cancellable("combined table update", update);
+            let is_surplus = rank >= TABLES_MAX;
+            if !is_surplus && !entry.needs_update(&self.index, is_in_use) {
+                continue;
             }
+            let is_already_updating = entry.is_updating.swap(true, Ordering::AcqRel);
+            if is_already_updating {
+                continue;
+            }
+
+            let goal = if is_in_use { UpdateGoal::Batched } else { UpdateGoal::Dormant };
+            let goal = if is_surplus { None } else { Some(goal) };
+            let update = Arc::clone(self).update_or_delete(entry, goal);
+            self.tasks().spawn_cancellable("combined table update", update);
         }
     }
 
     /// Updates a table, or deletes it if there is no goal.
-    async fn update(self: Arc<Self>, entry: Arc<TableEntry>, goal: Option<UpdateGoal>) {
+    async fn update_or_delete(self: Arc<Self>, entry: Arc<TableEntry>, goal: Option<UpdateGoal>) {
         let updated = if let Some(goal) = goal {
             // This repeats the work of a request that failed, so a visitor could stop the node if a
             // panic ended the process here.
@@ -136,8 +149,10 @@ impl Services {
         } else {
             let mut state = Arc::clone(&entry.state).lock_owned().await;
             let evicted = Arc::clone(&entry);
-            let cleared = blocking(move || evicted.clear(&mut state)).await;
-            cleared.map_err(CombineError::Disk).and(Err(CombineError::Gone))
+            match blocking(move || evicted.clear(&mut state)).await {
+                Ok(()) => Err(CombineError::Gone),
+                Err(error) => Err(CombineError::Disk(error)),
+            }
         };
 
         let reporter = UPDATING.reporter().about(entry.id);
@@ -145,11 +160,7 @@ impl Services {
             Ok(()) => reporter.succeeded(),
             Err(CombineError::Gone) => {
                 reporter.succeeded();
-                // Only the list and this task have it, so no request can add files to its folder.
-                let mut entries = self.entries.lock();
-                if Arc::strong_count(&entry) == 2 && entry.used_at().is_none() {
-                    entries.remove(&entry.id);
-                }
+                self.forget_if_unused(&entry);
             }
             Err(CombineError::Index(
                 IndexError::Rebuilding { .. }
@@ -163,6 +174,14 @@ impl Services {
 
         entry.is_updating.store(false, Ordering::Release);
         self.wake.notify_one();
+    }
+
+    fn forget_if_unused(&self, entry: &Arc<TableEntry>) {
+        let mut entries = self.entries.lock();
+        // If only the list and the caller have it, no request can add files to its folder.
+        if Arc::strong_count(entry) == 2 && entry.used_at().is_none() {
+            entries.remove(&entry.id);
+        }
     }
 
     /// Returns the disk space of all tables.
@@ -181,11 +200,12 @@ impl Services {
     pub(super) fn make_room(&self, wanted: &TableEntry, bytes: u64) -> Result<(), Shortage> {
         let _turn = self.evicting.lock();
 
-        let mut others = self.by_last_use();
+        // Tables are evicted from the end: first the earlier states, then the least recently used.
+        let mut candidates = self.tables_by_last_use();
+        candidates.sort_by_key(|entry| entry.id.is_earlier());
         let mut shortage = Shortage::Lasting;
-        others.sort_by_key(|entry| entry.id.is_earlier());
         while !self.has_room(bytes) {
-            let Some(entry) = others.pop() else { return Err(shortage) };
+            let Some(entry) = candidates.pop() else { return Err(shortage) };
             if entry.id == wanted.id || entry.folder.bytes() == 0 {
                 continue;
             }

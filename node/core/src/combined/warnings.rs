@@ -88,18 +88,19 @@ pub(super) const ABOUT_ROWS: [(WarningCode, &str, &str); 14] = [
 
 /// Returns the warnings about missing files. A partial table is partial for every query.
 pub(super) fn about_absence(table: &CombinedTable, scope: &Scope) -> Vec<Warning> {
-    let publishers = |test: fn(Absence) -> bool| {
+    let publishers_absent_for = |is_reason: fn(Absence) -> bool| {
         table
             .missing
             .iter()
-            .filter(move |absent| test(absent.reason))
+            .filter(move |absent| is_reason(absent.reason))
             .map(|absent| &absent.participant.publisher)
     };
-    let selected = |test| publishers(test).filter(|name| scope.admits(name));
+    let selected_publishers_absent_for =
+        |is_reason| publishers_absent_for(is_reason).filter(|name| scope.admits(name));
 
     let mut partial = naming(
         WarningCode::Partial,
-        publishers(Absence::makes_partial),
+        publishers_absent_for(Absence::makes_partial),
         (
             "Tabellen är ofullständig: rader från {} saknas.",
             "The table is partial: rows from {} are missing.",
@@ -113,7 +114,9 @@ pub(super) fn about_absence(table: &CombinedTable, scope: &Scope) -> Vec<Warning
 
     let not_shared = naming(
         WarningCode::NotShared,
-        selected(|reason| matches!(reason, Absence::NoFile | Absence::NotPublic)),
+        selected_publishers_absent_for(|reason| {
+            matches!(reason, Absence::NoFile | Absence::NotPublic)
+        }),
         (
             "Datamängder från {} har ingen öppen tabell och är därför inte med.",
             "Datasets from {} share no public table, so they are not included.",
@@ -121,7 +124,7 @@ pub(super) fn about_absence(table: &CombinedTable, scope: &Scope) -> Vec<Warning
     );
     let linked = naming(
         WarningCode::LinkedOnly,
-        selected(|reason| reason == Absence::LinkedOnly),
+        selected_publishers_absent_for(|reason| reason == Absence::LinkedOnly),
         (
             "Vissa tabeller från {} är bara länkade, så rader kan saknas.",
             "Some tables from {} are only linked, so rows may be missing.",
@@ -142,10 +145,11 @@ fn outdated(as_of: Timestamp) -> Warning {
 /// Returns a warning if a dataset whose rows are met has other cells in another format.
 pub(super) fn about_formats(differing: &[SkippedFile], met: &[&Participant]) -> Option<Warning> {
     let met: BTreeSet<_> = met.iter().map(|participant| participant.named.dataset).collect();
-    let own = differing.iter().filter(|file| met.contains(&file.participant.named.dataset));
+    let differing_in_result =
+        differing.iter().filter(|file| met.contains(&file.participant.named.dataset));
     naming(
         WarningCode::RepresentationsDiffer,
-        own.map(|file| format!("{} ({})", file.file, file.participant.publisher)),
+        differing_in_result.map(|file| format!("{} ({})", file.file, file.participant.publisher)),
         (
             "{} är utelämnad som ett annat format av en fil, men innehållet skiljer sig.",
             "{} is left out as another format of an included file, but their cells differ.",
@@ -153,10 +157,10 @@ pub(super) fn about_formats(differing: &[SkippedFile], met: &[&Participant]) -> 
     )
 }
 
-pub(super) fn about_licences(met: &[&Participant]) -> Vec<Warning> {
+pub(super) fn about_licences(participants: &[&Participant]) -> Vec<Warning> {
     let licences: BTreeSet<&String> =
-        met.iter().flat_map(|participant| &participant.licences).collect();
-    let several = if licences.len() > 1 {
+        participants.iter().flat_map(|participant| &participant.licences).collect();
+    let several_licences = if licences.len() > 1 {
         naming(
             WarningCode::SeveralLicences,
             &licences,
@@ -169,11 +173,11 @@ pub(super) fn about_licences(met: &[&Participant]) -> Vec<Warning> {
         None
     };
 
-    let unlicensed = met
+    let unlicensed = participants
         .iter()
         .filter(|participant| participant.licences.is_empty())
         .map(|participant| &participant.publisher);
-    let none = naming(
+    let no_licence = naming(
         WarningCode::NoLicence,
         unlicensed,
         (
@@ -181,7 +185,7 @@ pub(super) fn about_licences(met: &[&Participant]) -> Vec<Warning> {
             "No licence is stated for the rows from {}.",
         ),
     );
-    several.into_iter().chain(none).collect()
+    several_licences.into_iter().chain(no_licence).collect()
 }
 
 #[cfg(test)]

@@ -30,11 +30,11 @@ use crate::sandbox::conform::Task;
 type Finder<'a> = &'a dyn Fn(&FileGroups<'_>) -> Option<MultiFileTable>;
 
 /// Returns the columns of exactly this state of a table, unless one of its editions is gone.
-pub(in crate::combined) fn own_columns(
+pub(in crate::combined) fn columns_of_state(
     index: &Index,
     table: &MultiFileTable,
 ) -> Result<Option<Arc<OwnColumns>>, IndexError> {
-    let plan = make(index, table.named.dataset, &|groups| groups.same_state(table))?;
+    let plan = plan_table(index, table.named.dataset, &|groups| groups.same_state(table))?;
     Ok(plan.and_then(|plan| plan.own_columns))
 }
 
@@ -42,26 +42,30 @@ pub(in crate::combined) fn own_columns(
 pub(super) fn update(
     index: &Index,
     dataset: EntityId,
-    find: Finder<'_>,
+    find_table: Finder<'_>,
     old: Option<&(Arc<Plan>, Revision)>,
     now: Revision,
 ) -> Result<Option<(Arc<Plan>, Revision)>, IndexError> {
-    if let Some((plan, then)) = old
-        && then.has_same_rules(&now)
-        && then.gaps == now.gaps
-        && let Some(changes) = then.changes(index)?
+    if let Some((plan, old_revision)) = old
+        && old_revision.has_same_rules(&now)
+        && old_revision.gaps == now.gaps
+        && let Some(changes) = old_revision.changes(index)?
     {
-        let concerns_it = |Change { entity, .. }: &Change| {
+        let concerns_plan = |Change { entity, .. }: &Change| {
             plan.file_records.contains_key(entity) || plan.descriptions.contains(entity)
         };
-        if !changes.iter().any(concerns_it) {
+        if !changes.iter().any(concerns_plan) {
             return Ok(Some((Arc::clone(plan), now)));
         }
     }
-    Ok(make(index, dataset, find)?.map(|plan| (Arc::new(plan), now)))
+    Ok(plan_table(index, dataset, find_table)?.map(|plan| (Arc::new(plan), now)))
 }
 
-fn make(index: &Index, dataset: EntityId, find: Finder<'_>) -> Result<Option<Plan>, IndexError> {
+fn plan_table(
+    index: &Index,
+    dataset: EntityId,
+    find_table: Finder<'_>,
+) -> Result<Option<Plan>, IndexError> {
     let Some(agency) = index.reader().agency_of(&dataset) else { return Ok(None) };
     let named = DatasetRef { agency, dataset };
     let Some(mut participant) = index.participant(DatasetKey { agency, dataset })? else {
@@ -69,47 +73,77 @@ fn make(index: &Index, dataset: EntityId, find: Finder<'_>) -> Result<Option<Pla
     };
     let files = servable_editions(index, named).ok_or(IndexError::Incomplete(agency))?;
     let groups = index.groups_among(participant.named, &files)?;
-    let Some(table) = find(&groups) else { return Ok(None) };
+    let Some(table) = find_table(&groups) else { return Ok(None) };
 
-    let mut editions = Vec::new();
-    let mut tables = Vec::new();
+    let mut parts = Vec::new();
+    let mut signed = Vec::new();
     for file in &files {
         let Some(edition) = table.edition_of(file) else { continue };
-        let how = instructions(index, named, &file.name, edition)?;
-        tables.push(signed_tables(file, edition, &how));
-        editions.push((&file.name, edition, how));
+        let instructions = instructions(index, named, &file.name, edition)?;
+        signed.push(signed_tables(file, edition, &instructions));
+        parts.push(PartEdition { name: &file.name, edition, instructions });
     }
-    let layout = Layout::of(&tables, &table.renamed);
-
-    let snapshots = table.calendar.as_ref().filter(|calendar| calendar.has_snapshots);
-    let cited = editions.iter().zip(&layout.files).map(|((name, edition, how), sheets)| {
-        let period = snapshots.and_then(|calendar| Some(calendar.part(name)?.period));
-        CitedPart { name, edition: edition.file, instructions: how, sheets, period }
-    });
-    let state_hash = StateHash::of_parts(&cited.collect::<Vec<_>>());
-
-    let planned = editions.iter().zip(&layout.files);
-    let planned = planned
-        .map(|((name, edition, how), sheets)| planned_file(named, name, edition, how, sheets));
-    let mut planned: Vec<_> = planned.collect();
-    planned.sort_by(|one, other| one.name.cmp(&other.name));
-    planned.dedup_by(|one, other| one.name == other.name);
-    let calendar = table.calendar.clone().map(Arc::new);
-    for file in &mut planned {
-        file.calendar.clone_from(&calendar);
-    }
-
-    // Only a link that is named like the parts may have rows that the table lacks.
-    let words: Vec<_> = table.files.iter().map(|name| lasting_words(name)).collect();
-    let is_lacking = |link: &&String| {
-        !table.is_earlier() && groups.file(link).is_none() && words.contains(&lasting_words(link))
-    };
-    participant.links = participant.links.iter().filter(is_lacking).cloned().collect();
+    let layout = Layout::of(&signed, &table.renamed);
+    let state_hash = hash_state(&table, &parts, &layout);
+    let planned = planned_files(&table, named, &parts, &layout);
+    participant.links = lacking_links(&table, &groups, &participant.links);
 
     let specification = Specification::of_files(&table, &participant.agency_name, &layout);
     let mut plan = Plan::of(Arc::new(specification), vec![(participant, Arc::new(Ok(planned)))]);
     plan.own_columns = Some(Arc::new(OwnColumns { table, layout, state_hash }));
     Ok(Some(plan))
+}
+
+/// The edition of one file of a table, and the instructions that it is read by.
+struct PartEdition<'a> {
+    name: &'a str,
+    edition: &'a Edition,
+    instructions: Instructions,
+}
+
+fn hash_state(table: &MultiFileTable, parts: &[PartEdition<'_>], layout: &Layout) -> StateHash {
+    let snapshots = table.calendar.as_ref().filter(|calendar| calendar.has_snapshots);
+    let mut cited = Vec::new();
+    for (PartEdition { name, edition, instructions }, sheets) in parts.iter().zip(&layout.files) {
+        let period = snapshots.and_then(|calendar| calendar.part(name)).map(|part| part.period);
+        cited.push(CitedPart { name, edition: edition.file, instructions, sheets, period });
+    }
+    StateHash::of_parts(&cited)
+}
+
+/// Returns the files of a table, sorted by name, with its calendar.
+fn planned_files(
+    table: &MultiFileTable,
+    named: DatasetRef,
+    parts: &[PartEdition<'_>],
+    layout: &Layout,
+) -> Vec<PlannedFile> {
+    let with_sheets = parts.iter().zip(&layout.files);
+    let mut planned: Vec<_> =
+        with_sheets.map(|(part, sheets)| planned_file(named, part, sheets)).collect();
+    planned.sort_by(|file, other| file.name.cmp(&other.name));
+    planned.dedup_by(|file, other| file.name == other.name);
+
+    let calendar = table.calendar.clone().map(Arc::new);
+    for file in &mut planned {
+        file.calendar.clone_from(&calendar);
+    }
+    planned
+}
+
+/// Returns the links that may have rows that a table lacks: those that are named like its parts.
+fn lacking_links(
+    table: &MultiFileTable,
+    groups: &FileGroups<'_>,
+    links: &[String],
+) -> Arc<[String]> {
+    let part_words: Vec<_> = table.files.iter().map(|name| lasting_words(name)).collect();
+    let is_lacking = |link: &&String| {
+        !table.is_earlier()
+            && groups.file(link).is_none()
+            && part_words.contains(&lasting_words(link))
+    };
+    links.iter().filter(is_lacking).cloned().collect()
 }
 
 /// Finds a table by the hash of its name.
@@ -122,12 +156,11 @@ pub(super) fn find(groups: &FileGroups<'_>, hash: Digest) -> Option<MultiFileTab
 
 fn planned_file(
     named: DatasetRef,
-    name: &str,
-    edition: &Edition,
-    how: &Instructions,
+    part: &PartEdition<'_>,
     sheets: &[Sheet<Alignment>],
 ) -> PlannedFile {
-    let instructions = how.key();
+    let PartEdition { name, edition, .. } = *part;
+    let instructions = part.instructions.key();
     let task = Task::Aligned(sheets.to_vec());
     PlannedFile {
         named,

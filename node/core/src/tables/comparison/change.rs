@@ -61,7 +61,7 @@ impl Figures {
 
         let totals_within = |days: &BTreeMap<String, DaySet>| {
             let days_by_file: Vec<_> = source
-                .filled()
+                .files_with_rows()
                 .iter()
                 .map(|file| days.get(file.publisher()).cloned().unwrap_or_default())
                 .collect();
