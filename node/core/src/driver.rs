@@ -162,9 +162,20 @@ pub struct Driver {
 impl Driver {
     /// Creates a driver, which does nothing until [`Self::run`].
     pub fn new(parts: DriverParts) -> Self {
-        let DriverParts { replica, reader, network, commands, live, search, opening, disk, stop } =
-            parts;
+        let DriverParts {
+            replica,
+            reader,
+            network,
+            commands,
+            live: status_sender,
+            search,
+            opening: startup,
+            disk,
+            stop,
+        } = parts;
         let (verified_sender, verified_receiver) = mpsc::channel(CHECKS_MAX);
+        // This channel is closed. `with_introductions` replaces it.
+        let (_, no_introductions) = watch::channel(None);
 
         Self {
             council: Arc::new(replica.federation().clone()),
@@ -174,15 +185,15 @@ impl Driver {
             reader,
             network,
             commands,
-            status_sender: live,
+            status_sender,
             search,
             stop,
             peers: BTreeMap::new(),
             applications: Arc::default(),
             verified_sender,
             verified_receiver,
-            startup: opening,
-            introductions: watch::channel(None).1,
+            startup,
+            introductions: no_introductions,
             lacks_acts: watch::Sender::default(),
             answer_wait: AnswerWait::default(),
             disk,
@@ -247,37 +258,32 @@ impl Driver {
         self.send_status()?;
         self.check_agencies()?;
 
-        let mut has_woken = false;
+        let mut has_just_woken = false;
         loop {
             self.publish_pending()?;
             let status_due_in = self.status_due_in();
             if status_due_in.is_zero() {
                 self.send_status()?;
             }
-            let is_clock_set_back = self.clock.time.since(now()) > CLOCK_SET_BACK;
-            if is_clock_set_back || self.detect_rollback()? {
+            if self.must_restart()? {
                 return Ok(ExitReason::SetBack);
             }
 
-            let mut wait = self.replica.wake_at().since(self.now());
-            if self.disk.room() != DiskSpace::Ample {
-                // The replica learns only with an input that there is room again.
-                wait = wait.min(STATUS_INTERVAL / 2);
-            }
             // Alternate with the other inputs, so that busy peers cannot starve the replica's
             // timers, and timers cannot starve the peers.
-            if wait.is_zero() && !has_woken {
-                has_woken = true;
-                self.handle(Input::Wake)?;
+            let wake_in = self.replica_wake_in();
+            if wake_in.is_zero() && !has_just_woken {
+                has_just_woken = true;
+                self.handle_input(Input::Wake)?;
                 continue;
             }
-            has_woken = false;
+            has_just_woken = false;
 
             let input = tokio::select! {
                 biased; // Stopping comes first, then local work, then network events.
                 () = self.stop.cancelled() => return Ok(ExitReason::Stopped),
                 Ok(()) = self.introductions.changed() => {
-                    self.introduce();
+                    self.apply_new_introduction();
                     // The replica sends a new application with its next outputs.
                     Some(Input::Wake)
                 }
@@ -297,11 +303,28 @@ impl Driver {
                     self.handle_network_event(event)
                 }
                 () = tokio::time::sleep(status_due_in), if self.is_status_stale => continue,
-                () = tokio::time::sleep(wait.max(Duration::from_millis(1))) => Some(Input::Wake),
+                () = tokio::time::sleep(wake_in.max(Duration::from_millis(1))) => Some(Input::Wake),
             };
             if let Some(input) = input {
-                self.handle(input)?;
+                self.handle_input(input)?;
             }
+        }
+    }
+
+    /// Returns whether the system clock or the data folder has been set back.
+    fn must_restart(&mut self) -> Result<bool, StoreError> {
+        let is_clock_set_back = self.clock.time.since(now()) > CLOCK_SET_BACK;
+        Ok(is_clock_set_back || self.detect_rollback()?)
+    }
+
+    /// Returns the time until the replica needs its next [`Input::Wake`].
+    fn replica_wake_in(&mut self) -> Duration {
+        let until_next_timer = self.replica.wake_at().since(self.now());
+        if self.disk.room() == DiskSpace::Ample {
+            until_next_timer
+        } else {
+            // The replica learns only with an input that there is room again.
+            until_next_timer.min(STATUS_INTERVAL / 2)
         }
     }
 
@@ -318,14 +341,14 @@ impl Driver {
         Ok(())
     }
 
-    fn handle(&mut self, input: Input) -> Result<(), StoreError> {
+    fn handle_input(&mut self, input: Input) -> Result<(), StoreError> {
         if matches!(input, Input::Answered { .. }) {
             self.expect_peers_again()?;
         }
         let now = self.now();
         self.replica.set_short_of_room(self.disk.room() != DiskSpace::Ample);
         let outputs = self.replica.handle(input, now)?;
-        self.carry_out(outputs);
+        self.perform_outputs(outputs);
         Ok(())
     }
 
@@ -339,7 +362,7 @@ impl Driver {
     }
 
     /// Queues the agency's new profile, and applies again with its new card.
-    fn introduce(&mut self) {
+    fn apply_new_introduction(&mut self) {
         let introduction = self.introductions.borrow_and_update().clone();
         let Some(Introduction { profile, application }) = introduction else { return };
         self.startup.replace_profile(profile);
@@ -365,23 +388,25 @@ impl Driver {
         let arrival_before = self.startup.arrival();
         let outputs = self.startup.publish(&mut self.replica, &self.reader, now)?;
         self.is_status_stale |= arrival_before != self.startup.arrival();
-        self.carry_out(outputs);
+        self.perform_outputs(outputs);
         Ok(())
     }
 
     /// Checks signatures on a blocking thread. It first waits briefly for a lagging search indexer,
     /// so that the indexer finds the checked records still in the store's cache.
-    fn verify(&self, id: u64, checks: Vec<Check>) {
-        let verified = self.verified_sender.clone();
+    fn spawn_signature_checks(&self, id: u64, checks: Vec<Check>) {
+        let results = self.verified_sender.clone();
         let reader = self.reader.clone();
         let search = self.search.clone();
         spawn_blocking(move || {
-            if let Ok(last) = reader.last_change() {
-                search.wait_for_reading(last.saturating_sub(SEARCH_LAG_MAX), SEARCH_WAIT_MAX);
+            // The indexer reads checked records from the store's cache, so it must not fall far behind.
+            if let Ok(last_change) = reader.last_change() {
+                search
+                    .wait_for_reading(last_change.saturating_sub(SEARCH_LAG_MAX), SEARCH_WAIT_MAX);
             }
             let holds = checks.iter().map(Check::holds).collect();
             // This fails only if the loop has ended.
-            drop(verified.blocking_send(Input::Verified { id, holds }));
+            drop(results.blocking_send(Input::Verified { id, holds }));
         });
     }
 
@@ -398,30 +423,14 @@ impl Driver {
             Command::Publish { statements, reply } => self.publish(statements, reply),
             Command::ChangeKey { statement, key, reply } => {
                 let changed = self.replica.change_key(statement, key, now);
-                if matches!(changed, Ok(_) | Err(ChangeKeyError::Store(_))) {
-                    self.save_retired_keys()?;
-                }
-                let result = match changed {
-                    // The new key may or may not have signed, so send no refusal. The next start
-                    // completes the change from the files on disk.
-                    Err(ChangeKeyError::Store(error)) => return Err(error),
-                    Err(error @ (ChangeKeyError::Recovering | ChangeKeyError::Unconfirmed)) => {
-                        Err(CommandFailure::Refused(CommandRefused::NotYet(error.to_string())))
-                    }
-                    result => result.map_err(CommandFailure::refused),
-                };
-                self.respond(result, reply)
+                self.finish_key_change(changed, reply)
             }
             Command::Policy { policy, reply } => {
-                let result = match self.replica.set_policy(policy, now) {
-                    Err(PolicyError::Store(error)) => Err(CommandFailure::Store(error)),
-                    result => result.map_err(CommandFailure::refused),
-                };
-                self.policy = Arc::new(self.replica.policy().clone());
+                let result = self.set_policy(policy, now);
                 self.respond(result, reply)
             }
             Command::Shown { agency, entity, reply } => {
-                self.announce(&[(agency, entity)])?;
+                self.log_entry_changes(&[(agency, entity)])?;
                 self.respond(Ok(Vec::new()), reply)
             }
             Command::Piece { node, question, reply } => {
@@ -434,12 +443,52 @@ impl Driver {
             }
             Command::Act { acts, reply } => {
                 let (accepted, outputs) = self.replica.take_acts(&acts, now)?;
-                let refused = accepted.err().map(CommandFailure::refused);
-                // The acts before the invalid one were accepted.
-                self.carry_out(outputs);
-                self.respond(refused.map_or(Ok(Vec::new()), Err), reply)
+                // The acts before an invalid one were accepted, so their outputs count in any case.
+                self.perform_outputs(outputs);
+                match accepted {
+                    Ok(_) => self.respond(Ok(Vec::new()), reply),
+                    Err(error) => self.respond(Err(CommandFailure::refused(error)), reply),
+                }
             }
         }
+    }
+
+    /// Saves the retired keys if the key may have changed, and replies.
+    fn finish_key_change(
+        &mut self,
+        changed: Result<Vec<Output>, ChangeKeyError<StoreError>>,
+        reply: oneshot::Sender<Result<(), CommandRefused>>,
+    ) -> Result<(), StoreError> {
+        let result = match changed {
+            Ok(outputs) => {
+                self.save_retired_keys()?;
+                Ok(outputs)
+            }
+            // The new key may or may not have signed, so send no refusal. The next start
+            // completes the change from the files on disk.
+            Err(ChangeKeyError::Store(error)) => {
+                self.save_retired_keys()?;
+                return Err(error);
+            }
+            Err(error @ (ChangeKeyError::Recovering | ChangeKeyError::Unconfirmed)) => {
+                Err(CommandFailure::Refused(CommandRefused::NotYet(error.to_string())))
+            }
+            Err(error) => Err(CommandFailure::refused(error)),
+        };
+        self.respond(result, reply)
+    }
+
+    fn set_policy(
+        &mut self,
+        policy: Policy,
+        now: Timestamp,
+    ) -> Result<Vec<Output>, CommandFailure> {
+        let result = self.replica.set_policy(policy, now);
+        self.policy = Arc::new(self.replica.policy().clone());
+        result.map_err(|error| match error {
+            PolicyError::Store(error) => CommandFailure::Store(error),
+            refusal => CommandFailure::refused(refusal),
+        })
     }
 
     /// Carries out a command's outputs, and replies after a new status snapshot, so that a client
@@ -451,7 +500,7 @@ impl Driver {
     ) -> Result<(), StoreError> {
         let response = match result {
             Ok(outputs) => {
-                self.carry_out(outputs);
+                self.perform_outputs(outputs);
                 Ok(())
             }
             Err(CommandFailure::Refused(reason)) => Err(reason),
@@ -480,46 +529,27 @@ impl Driver {
 
         let bytes: usize = statements.iter().map(|statement| statement.body.len()).sum();
         let bytes = u64::try_from(bytes).unwrap_or(u64::MAX);
-        let is_full = !self.disk.takes(bytes);
-        let has_room = !is_full || self.frees_reserve_for(&statements, bytes);
+        // A withdrawal must succeed on a full disk, so it may borrow the room of the reserve.
+        let is_disk_full = !self.disk.takes(bytes);
+        let has_room = !is_disk_full || self.frees_reserve_for(&statements, bytes);
         let now = self.now();
-        let published = has_room.then(|| self.replica.publish(statements, now));
-        if is_full {
+        let outcome = if has_room { Some(self.replica.publish(statements, now)) } else { None };
+        if is_disk_full {
             self.disk.keep_reserve();
         }
-        let Some(published) = published else {
-            drop(reply.send(Err(PublishRefused::NoRoom)));
-            return Ok(());
-        };
 
-        let response = match published {
-            Ok((published, outputs)) => {
-                self.carry_out(outputs);
+        let response = match outcome {
+            None => Err(PublishRefused::NoRoom),
+            Some(Ok((published, outputs))) => {
+                self.perform_outputs(outputs);
                 Ok(Published { position: published.position })
             }
-            Err(PublishError::Store(error)) => {
-                let refusal = PublishRefused::Store(error.to_string());
-                drop(reply.send(Err(refusal)));
+            Some(Err(PublishError::Store(error))) => {
+                drop(reply.send(Err(PublishRefused::Store(error.to_string()))));
                 return Err(error);
             }
-            Err(
-                error @ (PublishError::Recovering
-                | PublishError::Unconfirmed
-                | PublishError::KeyReplaced
-                | PublishError::KeyUsedUp
-                | PublishError::NoAgency),
-            ) => Err(PublishRefused::Recovering { reason: error.to_string() }),
-            Err(PublishError::TooMuch { bytes }) => {
-                Err(PublishRefused::TooMuch { bytes, bytes_max: BYTES_PER_AGENCY_MAX })
-            }
-            Err(PublishError::TooMany { records, records_max }) => {
-                Err(PublishRefused::TooMany { records, records_max })
-            }
-            Err(error @ PublishError::TooLarge { .. }) => {
-                Err(PublishRefused::Store(error.to_string()))
-            }
+            Some(Err(error)) => Err(publish_refusal(&error)),
         };
-
         drop(reply.send(response));
         Ok(())
     }
@@ -619,7 +649,7 @@ impl Driver {
     }
 
     /// Performs the I/O that the replica has requested.
-    fn carry_out(&mut self, outputs: Vec<Output>) {
+    fn perform_outputs(&mut self, outputs: Vec<Output>) {
         for output in outputs {
             match output {
                 Output::Announce(bytes) => {
@@ -630,7 +660,7 @@ impl Driver {
                 Output::Judge { token, verdict } => self.network.judge(token, verdict),
                 Output::Request { to, id, request } => self.network.request(to, id, request),
                 Output::Respond { token, response } => self.network.respond(token, response),
-                Output::Verify { id, checks } => self.verify(id, checks),
+                Output::Verify { id, checks } => self.spawn_signature_checks(id, checks),
                 Output::Event(event) => self.handle_replica_event(event),
             }
         }
@@ -749,6 +779,26 @@ impl Driver {
         tracing::info!(peer.id = %peer.short(), ?budget, "peer exceeded a rate limit");
         if matches!(budget, Budget::Announcements | Budget::Checks) {
             self.network.hush(peer, until.since(self.clock.time));
+        }
+    }
+}
+
+/// Converts the replica's reason for not publishing to the one that the caller gets.
+fn publish_refusal(error: &PublishError<StoreError>) -> PublishRefused {
+    match *error {
+        PublishError::Recovering
+        | PublishError::Unconfirmed
+        | PublishError::KeyReplaced
+        | PublishError::KeyUsedUp
+        | PublishError::NoAgency => PublishRefused::Recovering { reason: error.to_string() },
+        PublishError::TooMuch { bytes } => {
+            PublishRefused::TooMuch { bytes, bytes_max: BYTES_PER_AGENCY_MAX }
+        }
+        PublishError::TooMany { records, records_max } => {
+            PublishRefused::TooMany { records, records_max }
+        }
+        PublishError::TooLarge { .. } | PublishError::Store(_) => {
+            PublishRefused::Store(error.to_string())
         }
     }
 }

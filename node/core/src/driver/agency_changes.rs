@@ -34,82 +34,95 @@ pub(super) struct LastCheck {
 impl Driver {
     /// Checks the agencies that may have changed since the last call.
     pub(super) fn check_agencies(&mut self) -> Result<(), StoreError> {
-        let last = self.agencies_checked.replace(LastCheck {
+        let last_check = self.agencies_checked.replace(LastCheck {
             change: self.reader.last_change()?,
             council: Arc::clone(&self.council),
             policy: Arc::clone(&self.policy),
         });
-        let is_first_check = last.is_none();
 
-        // A change of the council or the policy can concern any agency, so all are checked then.
-        let with_same_rules = last.filter(|last| {
-            Arc::ptr_eq(&last.council, &self.council) && Arc::ptr_eq(&last.policy, &self.policy)
-        });
-        let changes = match with_same_rules {
-            Some(last) => Some(self.reader.changes_after(last.change, CHANGES_MAX)?),
-            None => None,
-        };
-        let agencies: BTreeSet<AgencyId> = match changes {
-            Some(changes) if changes.len() < CHANGES_MAX => {
-                changes.iter().map(|change| change.agency).collect()
-            }
-            _ => self.reader.catalogues().iter().map(|catalogue| catalogue.id()).collect(),
-        };
-
-        for agency in agencies {
+        let is_first_check = last_check.is_none();
+        for agency in self.agencies_to_check(last_check.as_ref())? {
             self.check_agency(agency, is_first_check)?;
         }
         self.check_dropped_listers()
     }
 
+    /// Returns the agencies whose records have changed since a check, or else all of them.
+    fn agencies_to_check(
+        &self,
+        last_check: Option<&LastCheck>,
+    ) -> Result<BTreeSet<AgencyId>, StoreError> {
+        // A change of the council or the policy can concern any agency.
+        if let Some(last) = last_check
+            && Arc::ptr_eq(&last.council, &self.council)
+            && Arc::ptr_eq(&last.policy, &self.policy)
+        {
+            let changes = self.reader.changes_after(last.change, CHANGES_MAX)?;
+            if changes.len() < CHANGES_MAX {
+                return Ok(changes.iter().map(|change| change.agency).collect());
+            }
+        }
+        Ok(self.reader.catalogues().iter().map(|catalogue| catalogue.id()).collect())
+    }
+
     fn check_agency(&mut self, agency: AgencyId, is_first_check: bool) -> Result<(), StoreError> {
-        let name = match profile_in(&self.reader, &agency) {
-            Ok(profile) => profile.name,
-            Err(IndexError::Storage(error)) => return Err(error),
-            // Requests for the agency's entries report an unreadable profile.
-            Err(_) => String::new(),
-        };
+        let name = self.agency_name(&agency)?;
         let is_served = self.replica.own_agency() == Some(agency)
             || ensure_served_under(&self.council, &self.policy, &agency).is_ok();
         self.listed.cache.set_departed(agency, !is_served);
 
         let marks = self.listed.cache.of(&self.reader, &agency)?;
-        let former = self.listed.announced.insert(agency, Arc::clone(&marks)).unwrap_or_default();
-        let state_with = |marks: &Marks| {
-            let mut state = name.as_bytes().to_vec();
-            state.push(u8::from(is_served));
-            if !marks.is_empty() {
-                state.extend_from_slice(marks.digest().as_bytes());
-            }
-            state
+        let former_marks =
+            self.listed.announced.insert(agency, Arc::clone(&marks)).unwrap_or_default();
+        let state = encode_state(&name, is_served, &marks);
+        let has_only_new_marks = |stored: &[u8]| {
+            stored == encode_state(&name, is_served, &former_marks)
+                && former_marks.decisions.aliases == marks.decisions.aliases
         };
-        let state = state_with(&marks);
 
         let mut outdated = match self.replica.store().agency_state(&agency)? {
-            Some(known) if known == state => return Ok(()),
-            // Only the marks have changed. The entries that they concern are added below.
-            Some(known)
-                if known == state_with(&former)
-                    && former.decisions.aliases == marks.decisions.aliases =>
-            {
-                Vec::new()
-            }
+            Some(stored) if stored == state => return Ok(()),
+            // The entries that the marks concern are added below.
+            Some(stored) if has_only_new_marks(&stored) => Vec::new(),
             Some(_) => self.entries_of(agency, None)?,
             None if is_first_check => Vec::new(),
-            // Of a new agency, only the entries that arrived before its name.
-            None => {
-                let profile = self.reader.newest(&EntityId::of(&agency, &profile_iri(&agency)))?;
-                let named_at = profile.map_or_default(|record| record.position());
-                self.entries_of(agency, Some(named_at))?
-            }
+            None => self.entries_before_profile(agency)?,
         };
-        outdated.extend(self.entries_with_changed_marks(agency, &former, &marks)?);
+        outdated.extend(self.entries_with_changed_marks(agency, &former_marks, &marks)?);
         outdated.sort_unstable();
         outdated.dedup();
-        self.announce(&outdated)?;
+        self.log_entry_changes(&outdated)?;
 
-        let store = |driver: &mut Self| driver.replica.store().set_agency_state(&agency, &state);
-        if self.disk.room() == DiskSpace::Ample { store(self) } else { self.with_reserve(store) }
+        // The state is stored last, so that a crash loses no change.
+        self.store_agency_state(&agency, &state)
+    }
+
+    fn agency_name(&self, agency: &AgencyId) -> Result<String, StoreError> {
+        match profile_in(&self.reader, agency) {
+            Ok(profile) => Ok(profile.name),
+            Err(IndexError::Storage(error)) => Err(error),
+            // Requests for the agency's entries report an unreadable profile.
+            Err(_) => Ok(String::new()),
+        }
+    }
+
+    fn store_agency_state(&mut self, agency: &AgencyId, state: &[u8]) -> Result<(), StoreError> {
+        let store = |driver: &mut Self| driver.replica.store().set_agency_state(agency, state);
+        if self.disk.room() == DiskSpace::Ample {
+            store(self)
+        } else {
+            self.with_disk_reserve(store)
+        }
+    }
+
+    /// Returns the entries of a new agency that arrived before its name.
+    fn entries_before_profile(
+        &self,
+        agency: AgencyId,
+    ) -> Result<Vec<(AgencyId, EntityId)>, StoreError> {
+        let profile = self.reader.newest(&EntityId::of(&agency, &profile_iri(&agency)))?;
+        let named_at = profile.map_or_default(|record| record.position());
+        self.entries_of(agency, Some(named_at))
     }
 
     /// Returns an agency's entries. With `before`, returns only those at earlier positions.
@@ -130,4 +143,14 @@ impl Driver {
         }
         Ok(entries)
     }
+}
+
+/// Returns the stored form of everything about an agency that the responses about its entries show.
+fn encode_state(name: &str, is_served: bool, marks: &Marks) -> Vec<u8> {
+    let mut state = name.as_bytes().to_vec();
+    state.push(u8::from(is_served));
+    if !marks.is_empty() {
+        state.extend_from_slice(marks.digest().as_bytes());
+    }
+    state
 }

@@ -31,17 +31,20 @@ impl Driver {
             self.recovery_stalled_since = None;
             return Ok(());
         };
-        if self.recovery_stalled_since.get_or_insert_with(Instant::now).elapsed() < STALL_TIMEOUT {
+        let stalled_since = *self.recovery_stalled_since.get_or_insert_with(Instant::now);
+        if stalled_since.elapsed() < STALL_TIMEOUT {
             return Ok(());
         }
         self.recovery_stalled_since = None;
 
-        let lists = self.count_erased_lists()?;
-        if lists > 0 && missing <= lists * DROPPED_PER_DATASET_MAX {
+        let erased_lists = self.count_erased_lists()?;
+        let erasures_explain_all =
+            erased_lists > 0 && missing <= erased_lists * DROPPED_PER_DATASET_MAX;
+        if erasures_explain_all {
             tracing::warn!(missing, "recovering without the lists of files that removals erased");
             let now = self.now();
             let outputs = self.replica.recover_without_dropped(now)?;
-            self.carry_out(outputs);
+            self.perform_outputs(outputs);
         }
         Ok(())
     }
@@ -49,18 +52,23 @@ impl Driver {
     /// Counts the published datasets that have a removal or a retraction, and whose list of files is
     /// missing or still has the removed editions.
     fn count_erased_lists(&self) -> Result<u64, StoreError> {
-        let Some(own) = self.replica.own_agency() else { return Ok(0) };
-        let Some(set) = self.reader.removals().of(&own) else { return Ok(0) };
-        let mut datasets: BTreeSet<_> = set.removals().map(|removal| removal.dataset).collect();
-        datasets.extend(set.retractions().map(|retraction| retraction.dataset));
+        let Some(agency) = self.replica.own_agency() else { return Ok(0) };
+        let Some(removal_set) = self.reader.removals().of(&agency) else { return Ok(0) };
+        let mut datasets: BTreeSet<_> =
+            removal_set.removals().map(|removal| removal.dataset).collect();
+        datasets.extend(removal_set.retractions().map(|retraction| retraction.dataset));
 
         let mut count = 0;
         for dataset in &datasets {
-            let record = self.reader.newest_of(&own, dataset)?;
+            let record = self.reader.newest_of(&agency, dataset)?;
             let is_published = record.is_some_and(|record| record.kind() == RecordKind::Dataset);
-            let list = self.reader.newest_of(&own, &EntityId::of(&own, &Editions::iri(dataset)))?;
-            let is_erased = list.is_none_or(|list| !set.exposure(&list).files.is_empty());
-            count += u64::from(is_published && is_erased);
+            let file_list =
+                self.reader.newest_of(&agency, &EntityId::of(&agency, &Editions::iri(dataset)))?;
+            let is_erased = file_list
+                .is_none_or(|file_list| !removal_set.exposure(&file_list).files.is_empty());
+            if is_published && is_erased {
+                count += 1;
+            }
         }
         Ok(count)
     }

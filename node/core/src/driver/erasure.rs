@@ -29,6 +29,8 @@ use super::Driver;
 use crate::membership::moving::former::LeftFederation;
 use crate::publish::storage::removal::superseding;
 use crate::tasks::Backoff;
+use dela_protocol::replica::Replica;
+use dela_protocol::time::Timestamp;
 
 /// How often the driver checks for pending removals.
 const CHECK_EVERY: Duration = Duration::from_millis(500);
@@ -76,7 +78,7 @@ impl Failures {
         self.last = error.to_string();
     }
 
-    fn lasting(&self) -> Option<String> {
+    fn lasting_error(&self) -> Option<String> {
         (self.count >= REPORTED_FROM).then(|| self.last.clone())
     }
 
@@ -121,13 +123,16 @@ impl Eraser {
         let is_stuck =
             self.running.is_some() && self.last.is_some_and(|last| last.elapsed() > SEARCH_WITHIN);
         let search = is_stuck.then(|| "the search index cannot erase its entries".to_owned());
-        self.failed_saves.lasting().or_else(|| self.failed_erasures.lasting()).or(search)
+        self.failed_saves
+            .lasting_error()
+            .or_else(|| self.failed_erasures.lasting_error())
+            .or(search)
     }
 }
 
 impl Driver {
     /// Runs a small write that must succeed on a full disk, in the room of the reserve.
-    pub(super) fn with_reserve(
+    pub(super) fn with_disk_reserve(
         &mut self,
         write: impl FnOnce(&mut Self) -> Result<(), StoreError>,
     ) -> Result<(), StoreError> {
@@ -139,12 +144,15 @@ impl Driver {
     }
 
     /// Adds entries to the change log, so that caches and derived data are updated.
-    pub(super) fn announce(&mut self, entries: &[(AgencyId, EntityId)]) -> Result<(), StoreError> {
+    pub(super) fn log_entry_changes(
+        &mut self,
+        entries: &[(AgencyId, EntityId)],
+    ) -> Result<(), StoreError> {
         if entries.is_empty() {
             return Ok(());
         }
         let now = self.now();
-        self.with_reserve(|driver| {
+        self.with_disk_reserve(|driver| {
             let store = driver.replica.store();
             entries.iter().try_for_each(|(agency, entity)| store.note(agency, *entity, now))
         })?;
@@ -157,17 +165,18 @@ impl Driver {
     pub(super) fn save_removals(&mut self) -> Result<(), StoreError> {
         let reader = self.reader.clone();
         let removals = reader.removals();
-        if let Some(own) = self.replica.own_agency().and_then(|own| reader.catalogue(&own))
-            && removals.of(&own.id()).is_some_and(|set| set.needs_signing(&own.agency))
+        let own_catalogue = self.replica.own_agency().and_then(|agency| reader.catalogue(&agency));
+        if let Some(catalogue) = own_catalogue
+            && removals.of(&catalogue.id()).is_some_and(|set| set.needs_signing(&catalogue.agency))
         {
-            removals.change(&own.agency, |set| self.replica.sign_removals(set));
+            removals.change(&catalogue.agency, |set| self.replica.sign_removals(set));
         }
 
         if !removals.is_unsaved() {
             self.eraser.failed_saves = Failures::default();
             return Ok(());
         }
-        self.with_reserve(|driver| {
+        self.with_disk_reserve(|driver| {
             if let Err(error) = removals.save() {
                 tracing::error!(%error, "cannot store the removals; will retry");
                 driver.eraser.failed_saves.add(&error);
@@ -182,12 +191,16 @@ impl Driver {
         self.eraser.check_at = Instant::now() + CHECK_EVERY;
         self.void_replaced_keys();
         self.drop_outdated_remainders()?;
-        self.follow_changes()?;
+        self.follow_new_removals()?;
         self.save_removals()?;
 
-        let is_settled = self.eraser.last.is_some_and(|last| last.elapsed() >= DERIVED_FILES_WAIT);
-        let is_done = is_settled && self.search.is_erased();
-        if let Some(erasure) = self.eraser.running.take_if(|_| is_done) {
+        // An erasure ends when the derived files and the search index have followed the store.
+        let are_derived_files_erased =
+            self.eraser.last.is_some_and(|last| last.elapsed() >= DERIVED_FILES_WAIT);
+        if are_derived_files_erased
+            && self.search.is_erased()
+            && let Some(erasure) = self.eraser.running.take()
+        {
             self.reader.removals().end_erasure(erasure);
         } else if let Some(urgency) = self.due_erasure()? {
             self.erase(urgency)?;
@@ -207,53 +220,60 @@ impl Driver {
         if outdated.is_empty() {
             return Ok(());
         }
-        self.with_reserve(|driver| {
+        self.with_disk_reserve(|driver| {
             let store = driver.replica.store();
             outdated.iter().try_for_each(|(agency, dataset)| store.drop_remainder(agency, dataset))
         })?;
-        self.announce(&outdated)
+        self.log_entry_changes(&outdated)
     }
 
     /// Announces the datasets that new removals concern, and schedules the erasure of their records.
-    fn follow_changes(&mut self) -> Result<(), StoreError> {
+    fn follow_new_removals(&mut self) -> Result<(), StoreError> {
         let revision = self.reader.removals().revision();
-        let since = core::mem::replace(&mut self.eraser.announced, revision);
+        let previous_revision = core::mem::replace(&mut self.eraser.announced, revision);
         let mut datasets = self.reader.removals().take_narrowed();
         // A new list can arrive, and be erased, before the statement that exempts it.
         for (agency, _) in &datasets {
-            let now = self.now();
-            self.with_reserve(|driver| {
-                let outputs = driver.replica.refetch_dropped(*agency, now)?;
-                driver.carry_out(outputs);
-                Ok(())
-            })?;
+            self.refetch_dropped_records(*agency)?;
         }
 
-        for agency in self.reader.removals().changed_since(since) {
-            for covered in self.covered(&agency)? {
+        for agency in self.reader.removals().changed_since(previous_revision) {
+            for covered in self.covered_records_of(&agency)? {
                 datasets.push((agency, covered.remaining.dataset));
                 self.reader.removals().mark(agency, covered.exposure);
             }
         }
-        self.announce(&datasets)
+        self.log_entry_changes(&datasets)
+    }
+
+    fn refetch_dropped_records(&mut self, agency: AgencyId) -> Result<(), StoreError> {
+        let now = self.now();
+        self.with_disk_reserve(|driver| {
+            let outputs = driver.replica.refetch_dropped(agency, now)?;
+            driver.perform_outputs(outputs);
+            Ok(())
+        })
     }
 
     /// Drops other agencies' removals whose key is replaced: it may have been stolen. The agency
     /// signs its own again.
     fn void_replaced_keys(&self) {
         let removals = self.reader.removals();
-        let own = self.replica.own_agency();
-        for id in removals.agencies().iter().filter(|id| Some(**id) != own) {
-            if let Some(set) = removals.of(id)
-                && let Some(catalogue) = self.reader.catalogue(id)
-                && catalogue.agency.preferred(set.agency()).is_gt()
-            {
-                removals.change(&catalogue.agency, |set| set.rekey(&catalogue.agency, false));
+        let own_agency = self.replica.own_agency();
+        for agency in removals.agencies().iter().filter(|agency| Some(**agency) != own_agency) {
+            let Some(removal_set) = removals.of(agency) else { continue };
+            let Some(catalogue) = self.reader.catalogue(agency) else { continue };
+
+            // The key that signed these removals may have been stolen.
+            let has_newer_key = catalogue.agency.preferred(removal_set.agency()).is_gt();
+            if has_newer_key {
+                let is_own = false;
+                removals.change(&catalogue.agency, |set| set.rekey(&catalogue.agency, is_own));
             }
         }
     }
 
-    fn covered(&self, agency: &AgencyId) -> Result<Vec<CoveredRecords>, StoreError> {
+    fn covered_records_of(&self, agency: &AgencyId) -> Result<Vec<CoveredRecords>, StoreError> {
         let set = self.reader.removals().of(agency);
         set.map_or(Ok(Vec::new()), |set| self.reader.covered_records(&set))
     }
@@ -261,28 +281,32 @@ impl Driver {
     /// Returns the urgency of the erasure that is needed, unless it has to wait for the next day.
     fn wanted_erasure(&self) -> Result<Option<Urgency>, StoreError> {
         let removals = self.reader.removals();
-        let marked = removals.marked();
-        if marked.values().any(|urgency| *urgency == Urgency::Prompt) {
+        let urgency_by_agency = removals.marked();
+        if urgency_by_agency.values().any(|urgency| *urgency == Urgency::Prompt) {
             return Ok(Some(Urgency::Prompt));
         }
         let mut is_wanted = removals.is_erasure_requested();
-        if marked.is_empty() && !is_wanted {
+        if urgency_by_agency.is_empty() && !is_wanted {
             return Ok(None);
         }
 
-        // A time in the future came from a wrong clock.
-        let now = dela_os::clock::now();
-        let last = self.replica.store().last_routine_rewrite()?;
-        if last.is_some_and(|last| last <= now && now.since(last) < ROUTINE_EVERY) {
+        if self.had_routine_rewrite_today()? {
             return Ok(None);
         }
 
-        for agency in marked.keys() {
+        for agency in urgency_by_agency.keys() {
             // A rewrite would keep the node's own records until the publisher has replaced them.
             let is_own = self.replica.own_agency() == Some(*agency);
-            is_wanted |= !is_own || self.covered(agency)?.is_empty();
+            is_wanted |= !is_own || self.covered_records_of(agency)?.is_empty();
         }
         Ok(is_wanted.then_some(Urgency::Routine))
+    }
+
+    fn had_routine_rewrite_today(&self) -> Result<bool, StoreError> {
+        let now = dela_os::clock::now();
+        let last_rewrite = self.replica.store().last_routine_rewrite()?;
+        // A time in the future came from a wrong clock.
+        Ok(last_rewrite.is_some_and(|time| time <= now && now.since(time) < ROUTINE_EVERY))
     }
 
     /// Returns the urgency of the erasure that must start now, if there is one.
@@ -297,8 +321,9 @@ impl Driver {
         };
 
         let now = Instant::now();
-        let bytes: u64 = self.replica.catalogues().map(|catalogue| catalogue.bytes).sum();
-        let pause = Duration::from_secs(bytes / BYTES_PER_PAUSE_SECOND);
+        // A rewrite blocks the driver for longer in a larger store, so the pause between two grows with it.
+        let store_bytes: u64 = self.replica.catalogues().map(|catalogue| catalogue.bytes).sum();
+        let pause = Duration::from_secs(store_bytes / BYTES_PER_PAUSE_SECOND);
         let due_at = *self.eraser.due.get_or_insert(now + GRACE);
         let has_paused = self.eraser.last.is_none_or(|last| last + pause <= now);
         let is_due = due_at <= now && has_paused;
@@ -306,18 +331,11 @@ impl Driver {
     }
 
     fn erase(&mut self, urgency: Urgency) -> Result<(), StoreError> {
-        let own = self.replica.own_agency();
-        // The publisher replaces the node's own records.
-        for agency in self.reader.removals().marked().into_keys().filter(|id| Some(*id) != own) {
-            for CoveredRecords { remaining, signed_at, records, .. } in self.covered(&agency)? {
-                let now = self.now();
-                self.with_reserve(|driver| {
-                    driver.replica.store().keep_remainder(&agency, &remaining, signed_at)?;
-                    let outputs = driver.replica.drop_records(agency, &records, now)?;
-                    driver.carry_out(outputs);
-                    Ok(())
-                })?;
-                self.announce(&[(agency, remaining.dataset)])?;
+        let own_agency = self.replica.own_agency();
+        for agency in self.reader.removals().marked().into_keys() {
+            // The publisher replaces the node's own records.
+            if Some(agency) != own_agency {
+                self.drop_covered_records(agency)?;
             }
         }
 
@@ -338,12 +356,8 @@ impl Driver {
         if urgency == Urgency::Routine {
             self.replica.store().note_routine_rewrite(dela_os::clock::now())?;
         }
-        if let Some(own) = own {
-            // These stay in the store until they are replaced, which makes them urgent again.
-            for CoveredRecords { mut exposure, .. } in self.covered(&own)? {
-                exposure.is_personal_data = false;
-                self.reader.removals().mark(own, exposure);
-            }
+        if let Some(agency) = own_agency {
+            self.mark_for_routine_erasure(agency)?;
         }
 
         self.search.request_erasure();
@@ -351,13 +365,41 @@ impl Driver {
         Ok(())
     }
 
+    /// Drops another agency's records that its removals cover, and keeps what remains of their lists.
+    fn drop_covered_records(&mut self, agency: AgencyId) -> Result<(), StoreError> {
+        for CoveredRecords { remaining, signed_at, records, .. } in
+            self.covered_records_of(&agency)?
+        {
+            let now = self.now();
+            self.with_disk_reserve(|driver| {
+                driver.replica.store().keep_remainder(&agency, &remaining, signed_at)?;
+                let outputs = driver.replica.drop_records(agency, &records, now)?;
+                driver.perform_outputs(outputs);
+                Ok(())
+            })?;
+            self.log_entry_changes(&[(agency, remaining.dataset)])?;
+        }
+        Ok(())
+    }
+
+    /// The agency's own covered records stay in the store until they are replaced, which makes them
+    /// urgent again.
+    fn mark_for_routine_erasure(&self, own_agency: AgencyId) -> Result<(), StoreError> {
+        for CoveredRecords { mut exposure, .. } in self.covered_records_of(&own_agency)? {
+            exposure.is_personal_data = false;
+            self.reader.removals().mark(own_agency, exposure);
+        }
+        Ok(())
+    }
+
     fn erase_other_stores(&self, erasure: &Erasure) -> Result<(), Box<dyn Error>> {
         let removals = self.reader.removals();
-        let sets: Vec<_> = erasure.agencies().filter_map(|agency| removals.of(agency)).collect();
-        if sets.is_empty() {
+        let removal_sets: Vec<_> =
+            erasure.agencies().filter_map(|agency| removals.of(agency)).collect();
+        if removal_sets.is_empty() {
             return Ok(());
         }
-        let sets: Vec<&RemovalSet> = sets.iter().map(|set| &**set).collect();
+        let removal_sets: Vec<&RemovalSet> = removal_sets.iter().map(|set| &**set).collect();
         data_folder::delete_leftovers(removals.data_folder())?;
 
         // A damaged job may be the only record of its source, so only personal data justify this.
@@ -367,12 +409,18 @@ impl Driver {
         }
 
         let left_federations = LeftFederation::all(removals.data_folder());
-        left_federations.iter().try_for_each(|federation| self.erase_in(federation, &sets))
+        left_federations
+            .iter()
+            .try_for_each(|federation| self.erase_in_left_federation(federation, &removal_sets))
     }
 
     /// Erases removed editions from the store of a federation that the node has left. The agency's
     /// own records are replaced there, so that its catalogue is complete if it returns.
-    fn erase_in(&self, left: &LeftFederation, sets: &[&RemovalSet]) -> Result<(), Box<dyn Error>> {
+    fn erase_in_left_federation(
+        &self,
+        left: &LeftFederation,
+        sets: &[&RemovalSet],
+    ) -> Result<(), Box<dyn Error>> {
         let folder = left.folder.join(data_folder::STORE);
         let high_water = left.folder.join(data_folder::HIGH_WATER);
         // A backup has no store of a former federation.
@@ -384,27 +432,19 @@ impl Driver {
         delete_set_aside(&folder)?;
         let reader = store.reader();
         let now = self.clock.time;
-        if sets.iter().all(|set| reader.catalogue(&set.agency().id()).is_none()) {
+        let has_affected_catalogue =
+            sets.iter().any(|set| reader.catalogue(&set.agency().id()).is_some());
+        if !has_affected_catalogue {
             return Ok(());
         }
 
-        let is_open = store.acts()?.is_empty();
-        let federation = if is_open { Federation::open } else { Federation::chartered };
-        let mut replica = self.replica.open_other(store, federation(left.id))?;
+        let has_charter = !store.acts()?.is_empty();
+        let federation =
+            if has_charter { Federation::chartered(left.id) } else { Federation::open(left.id) };
+        let mut replica = self.replica.open_other(store, federation)?;
         for set in sets {
-            let agency = set.agency().id();
             for covered in reader.covered_records(set)? {
-                let statements: Vec<Statement> = superseding(&covered);
-                let is_replaced = replica.own_agency() == Some(agency)
-                    && replica.publish(statements, now).is_ok();
-                if !is_replaced {
-                    replica.store().keep_remainder(
-                        &agency,
-                        &covered.remaining,
-                        covered.signed_at,
-                    )?;
-                    replica.drop_records(agency, &covered.records, now)?;
-                }
+                replace_or_drop(&mut replica, set.agency().id(), &covered, now)?;
             }
         }
 
@@ -414,6 +454,23 @@ impl Driver {
         unless_missing(fs::remove_dir_all(left.folder.join(data_folder::SEARCH)))?;
         Ok(())
     }
+}
+
+/// Replaces covered records if they are the replica's own and it may publish, and otherwise drops them.
+fn replace_or_drop(
+    replica: &mut Replica<SledStore>,
+    agency: AgencyId,
+    covered: &CoveredRecords,
+    now: Timestamp,
+) -> Result<(), StoreError> {
+    let replacements: Vec<Statement> = superseding(covered);
+    let is_replaced =
+        replica.own_agency() == Some(agency) && replica.publish(replacements, now).is_ok();
+    if !is_replaced {
+        replica.store().keep_remainder(&agency, &covered.remaining, covered.signed_at)?;
+        replica.drop_records(agency, &covered.records, now)?;
+    }
+    Ok(())
 }
 
 #[cfg(test)]

@@ -67,9 +67,13 @@ impl Driver {
         self.failures.has_unsaved_applications = saved.is_err();
 
         let DriverFailures { monitor, closed_listener, .. } = &self.failures;
-        let closed = closed_listener.as_ref().map(|reason| format!("{reason}; restart the node"));
+        let listening = match closed_listener {
+            Some(reason) => Err(format!("{reason}; restart the node")),
+            None => Ok(()),
+        };
+        let publishing = self.startup.refusal().map_or(Ok(()), Err);
         monitor.reporter(&APPLICATIONS).record(saved);
-        monitor.reporter(&LISTENING).record(closed.map_or(Ok(()), Err));
-        monitor.reporter(&PUBLISHING).record(self.startup.refusal().map_or(Ok(()), Err));
+        monitor.reporter(&LISTENING).record(listening);
+        monitor.reporter(&PUBLISHING).record(publishing);
     }
 }

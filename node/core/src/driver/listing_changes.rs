@@ -41,15 +41,20 @@ impl Driver {
             let is_changed = if let Some(former) = before.publisher(&mark.entry) {
                 former.name != publisher.name || former.origin != publisher.origin
             } else {
-                let newest = self.reader.newest_position(&agency, &mark.entry);
-                newest.is_some_and(|signed_at| Some(signed_at) < after.marked_at(&mark.entry))
+                // An entry that was signed after its first mark has never been shown without it.
+                let signed_at = self.reader.newest_position(&agency, &mark.entry);
+                match (signed_at, after.marked_at(&mark.entry)) {
+                    (Some(signed_at), Some(marked_at)) => signed_at < marked_at,
+                    _ => false,
+                }
             };
             if is_changed {
                 changed.push((agency, mark.entry));
             }
         }
 
-        for (mark, _) in before.entries().filter(|(mark, _)| !after.is_listed(&mark.entry)) {
+        let removed_marks = before.entries().filter(|(mark, _)| !after.is_listed(&mark.entry));
+        for (mark, _) in removed_marks {
             let record = self.reader.newest_of(&agency, &mark.entry)?;
             if record.is_some_and(|record| dataset_kind(record.kind()).is_some()) {
                 changed.push((agency, mark.entry));
@@ -68,12 +73,13 @@ impl Driver {
             return Ok(());
         }
 
+        // Any remaining listing may have been a duplicate of a deleted one.
         let mut entries = Vec::new();
         for (agency, marks) in present {
             entries.extend(marks.entries().map(|(mark, _)| (*agency, mark.entry)));
         }
 
         self.listed.announced.retain(|agency, _| self.reader.catalogue(agency).is_some());
-        self.announce(&entries)
+        self.log_entry_changes(&entries)
     }
 }

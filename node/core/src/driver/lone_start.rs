@@ -65,7 +65,7 @@ impl Driver {
             tracing::warn!("continuing without the members that have not answered");
             self.replica.accept_missing_answers();
             self.is_status_stale = true;
-            self.handle(Input::Wake)?;
+            self.handle_input(Input::Wake)?;
         }
         Ok(())
     }
@@ -78,12 +78,12 @@ impl Driver {
 
     /// Returns whether the council lists this agency, and no other whose node should be running.
     fn have_all_others_left(&self) -> bool {
-        let Some(own) = self.replica.own_agency() else { return false };
+        let Some(own_agency) = self.replica.own_agency() else { return false };
         let council = self.replica.federation();
 
         // An open federation lists nobody, and neither does one whose charter is still unknown.
-        let is_listed = council.member(&own).is_some();
-        let mut others = council.members().filter(|(agency, _)| **agency != own);
+        let is_listed = council.member(&own_agency).is_some();
+        let mut others = council.members().filter(|(agency, _)| **agency != own_agency);
         is_listed
             && others.all(|(_, member)| {
                 matches!(member.standing, Standing::Resigned | Standing::Revoked { .. })

@@ -71,6 +71,20 @@ impl Driver {
         throttled.collect()
     }
 
+    fn traffic_counts(&self) -> Counts {
+        Counts {
+            replica: self.replica.totals(),
+            bytes: self.network.bytes_total(),
+            dropped: self.network.dropped(),
+        }
+    }
+
+    /// Offers the council's newer acts to peers, and tells the network which peers are members.
+    fn share_council_with_peers(&mut self) {
+        self.network.current_peers().for_each(|peer| self.replica.offer_later_acts(peer));
+        self.network.set_members(&self.council, |peer| self.replica.is_member(peer));
+    }
+
     /// Updates the alerts, and sends a new status snapshot.
     pub(super) fn send_status(&mut self) -> Result<(), StoreError> {
         self.is_status_stale = false;
@@ -84,15 +98,16 @@ impl Driver {
         }
         self.update_applications();
         self.report_failures();
-
-        self.network.current_peers().for_each(|peer| self.replica.offer_later_acts(peer));
-        self.network.set_members(&self.council, |peer| self.replica.is_member(peer));
+        self.share_council_with_peers();
 
         let reflection = self.network.reflection();
-        let room = self.disk.room();
-        let turned_away = self.replica.turned_away();
+        let findings = Findings {
+            reflection,
+            room: self.disk.room(),
+            turned_away: self.replica.turned_away(),
+        };
         self.alerts.set_held_for_twin(self.replica.is_paused());
-        self.alerts.update(&Findings { reflection, room, turned_away }, self.clock.time);
+        self.alerts.update(&findings, self.clock.time);
         self.status_sender.send_replace(DriverStatus {
             troubles: self.alerts.list().to_vec(),
             is_out_of_step: alerts::is_out_of_step(&reflection),
@@ -102,11 +117,7 @@ impl Driver {
             peers: self.peers.values().map(|peer| self.with_counters(peer)).collect(),
             cut_off: self.cut_off_peers(),
             throttled: self.throttled_agencies(),
-            counts: Counts {
-                replica: self.replica.totals(),
-                bytes: self.network.bytes_total(),
-                dropped: self.network.dropped(),
-            },
+            counts: self.traffic_counts(),
             behind: self.replica.behind() as u64,
             withheld: self.replica.withheld(),
             recovery,

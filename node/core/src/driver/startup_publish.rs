@@ -99,56 +99,33 @@ impl StartupPublication {
     pub fn publish(
         &mut self,
         replica: &mut Replica<SledStore>,
-        here: &Reader,
+        reader: &Reader,
         now: Timestamp,
     ) -> Result<Vec<Output>, StoreError> {
         if self.is_said() || replica.recovery().is_some() {
             return Ok(Vec::new());
         }
 
-        let published = here.position_of(&self.agency);
-        let circumstances = (replica.federation().digest(), published.unwrap_or(Position::START));
+        // A refusal would only be repeated, unless the council or the catalogue has changed.
+        let position = reader.position_of(&self.agency).unwrap_or(Position::START);
+        let circumstances = (replica.federation().digest(), position);
         if self.refused.as_ref().is_some_and(|refusal| refusal.circumstances == circumstances) {
             return Ok(Vec::new());
         }
 
-        let profile = EntityId::of(&self.agency, &profile_iri(&self.agency));
-        if !self.is_named && here.newest(&profile)?.is_some() {
-            self.profile = None; // The named profile has been recovered meanwhile.
-        }
-
-        let mut statements = match &self.restored {
-            Some(restored) => restored.statements(here, now)?,
-            None => Vec::new(),
-        };
-        // A name from the settings takes precedence over the backup's, and that over a placeholder.
-        let has_name = statements.iter().any(|statement| statement.kind == RecordKind::Profile);
-        if self.is_named || !has_name {
-            statements.extend(self.profile.clone());
-        }
-
+        self.drop_placeholder_if_recovered(reader)?;
+        let mut statements = self.backup_and_profile_statements(reader, now)?;
         let mut outputs = Vec::new();
         if let Some(carry) = &self.carry {
-            let carried = carry.statements(self.agency, here)?;
-            outputs = self.withdraw_retracted(&carried, replica, here, now)?;
+            let carried = carry.statements(self.agency, reader)?;
+            outputs = self.withdraw_retracted(&carried, replica, reader, now)?;
             statements.extend(carried);
         }
 
         match replica.publish(statements, now) {
             Ok((published, publish_outputs)) => {
                 outputs.extend(publish_outputs);
-                self.refused = None;
-                self.profile = None;
-                if let Some(restored) = self.restored.take() {
-                    tracing::info!(signed_again = published.signed, "restored the backup");
-                    restored.done();
-                }
-                if let Some(carry) = self.carry.take() {
-                    let from = carry.from().to_string();
-                    let signed = published.signed;
-                    tracing::info!(from, signed, "republished the catalogue after the move");
-                    carry.done();
-                }
+                self.finish(published.signed);
                 Ok(outputs)
             }
             Err(PublishError::Store(error)) => Err(error),
@@ -157,6 +134,48 @@ impl StartupPublication {
                 self.refused = Some(Refusal { reason: error.to_string(), circumstances });
                 Ok(outputs)
             }
+        }
+    }
+
+    /// Drops a profile with a placeholder name if the store has got the agency's profile back.
+    fn drop_placeholder_if_recovered(&mut self, reader: &Reader) -> Result<(), StoreError> {
+        let profile = EntityId::of(&self.agency, &profile_iri(&self.agency));
+        if !self.is_named && reader.newest(&profile)?.is_some() {
+            self.profile = None;
+        }
+        Ok(())
+    }
+
+    fn backup_and_profile_statements(
+        &self,
+        reader: &Reader,
+        now: Timestamp,
+    ) -> Result<Vec<Statement>, StoreError> {
+        let mut statements = match &self.restored {
+            Some(restored) => restored.statements(reader, now)?,
+            None => Vec::new(),
+        };
+        // A name from the settings takes precedence over the backup's, and that over a placeholder.
+        let backup_has_profile =
+            statements.iter().any(|statement| statement.kind == RecordKind::Profile);
+        if self.is_named || !backup_has_profile {
+            statements.extend(self.profile.clone());
+        }
+        Ok(statements)
+    }
+
+    /// Marks everything as published. `signed` is the number of records that were signed.
+    fn finish(&mut self, signed: usize) {
+        self.refused = None;
+        self.profile = None;
+        if let Some(restored) = self.restored.take() {
+            tracing::info!(signed_again = signed, "restored the backup");
+            restored.done();
+        }
+        if let Some(carry) = self.carry.take() {
+            let from = carry.from().to_string();
+            tracing::info!(from, signed, "republished the catalogue after the move");
+            carry.done();
         }
     }
 
@@ -169,15 +188,16 @@ impl StartupPublication {
         reader: &Reader,
         now: Timestamp,
     ) -> Result<Vec<Output>, StoreError> {
-        let Some(set) = reader.removals().of(&self.agency) else { return Ok(Vec::new()) };
+        let Some(removal_set) = reader.removals().of(&self.agency) else { return Ok(Vec::new()) };
         let mut withdrawals = Vec::new();
         for statement in carried {
-            if let Some(dataset) = Editions::dataset_of(&statement.iri)
-                && let Some(record) =
-                    reader.newest_of(&self.agency, &statement.entity(&self.agency))?
-                && record.body() == statement.body
-                && set.retracts_list(dataset, record.issued_at())
-            {
+            let Some(dataset) = Editions::dataset_of(&statement.iri) else { continue };
+            let entity = statement.entity(&self.agency);
+            let Some(record) = reader.newest_of(&self.agency, &entity)? else { continue };
+
+            // An unchanged list would not be signed again, and so would stay retracted.
+            let is_unchanged = record.body() == statement.body;
+            if is_unchanged && removal_set.retracts_list(dataset, record.issued_at()) {
                 withdrawals.push(Statement::withdraw(&statement.iri, ""));
             }
         }

@@ -12,13 +12,14 @@ impl Driver {
             return Ok(());
         }
 
-        let data = self.reader.removals().data_folder();
-        let failed = |error| StoreError::io(data, error);
-        if Provenance::read(data).map_err(failed)? == Provenance::Original {
+        let data_folder = self.reader.removals().data_folder();
+        let store_error = |error| StoreError::io(data_folder, error);
+        // Of two nodes with one identity, the original goes on signing and the copy pauses.
+        if Provenance::read(data_folder).map_err(store_error)? == Provenance::Original {
             return Ok(());
         }
         self.replica.pause_signing();
-        Provenance::Held.write(data).map_err(failed)?;
+        Provenance::Held.write(data_folder).map_err(store_error)?;
         self.send_status()
     }
 
@@ -28,13 +29,14 @@ impl Driver {
             return Ok(());
         }
 
-        let data = self.reader.removals().data_folder();
-        let provenance = Provenance::read(data).map_err(|error| StoreError::io(data, error))?;
+        let data_folder = self.reader.removals().data_folder();
+        let provenance =
+            Provenance::read(data_folder).map_err(|error| StoreError::io(data_folder, error))?;
         if provenance != Provenance::Original {
             return Ok(());
         }
         let outputs = self.replica.resume_signing();
-        self.carry_out(outputs);
+        self.perform_outputs(outputs);
         self.send_status()
     }
 }
