@@ -9,10 +9,10 @@ mod periods;
 use std::collections::BTreeMap;
 
 use dela_protocol::api::PublisherBasis;
-use dela_tables::basis::{DaySet, FileTally, Portion, Repeat, Tally};
+use dela_tables::basis::{DayRange, DaySet, FileTally, Portion, Repeat, Tally};
 use dela_tables::{Field, Kind, Period, QueryError, TableFile, Warning, WarningCode};
 
-use self::messages::{Doubted, counted, naming};
+use self::messages::{Doubted, warning_naming, with_row_count};
 pub(crate) use self::periods::{Coverage, Dating, StatedGaps, other_periods};
 pub use self::periods::{Periods, period_names};
 
@@ -77,27 +77,18 @@ impl Basis {
         let Some(time) = time_column(table, tally)? else {
             return Ok(Self::new(table, tally, &publishers, None));
         };
-        let mut dates = time.key();
-        let mut extent = table.covered_days(dates)?;
-        // Dates beside a column of their years show how much of each year there is.
-        let is_date = |field: &&Field| field.column().kind() == Kind::Date;
-        if !is_date(&time)
-            && let Some(finer) = table.fields().iter().find(is_date)
-            && let Some(days) = table.covered_days(finer.key())?
-            && Some(days.widened(12)) == extent
-            && dates_most_rows(table, finer)?
-        {
-            dates = finer.key();
-            extent = Some(days);
-        }
+        let time_extent = table.covered_days(time.key())?;
+        let (dates, extent) = match dates_beside_years(table, time, time_extent)? {
+            Some((finer, days)) => (finer.key(), Some(days)),
+            None => (time.key(), time_extent),
+        };
 
         let days = DaySet::from_iter(extent).without(&table.missing_months(dates)?);
-        let own = Coverage { with_rows: days.clone(), days, stated: None };
-        let coverage = BTreeMap::from([(String::new(), own)]);
+        let file_coverage = Coverage { with_rows: days.clone(), days, stated: None };
+        let coverage = BTreeMap::from([(String::new(), file_coverage)]);
         let mut dating = Dating::new(&[time.key()], tally, &coverage);
-        if dates != time.key()
-            && let Some(group) = dating.by_time.as_mut()
-        {
+        let time_has_years = dates != time.key();
+        if time_has_years && let Some(group) = dating.by_time.as_mut() {
             group.period = Some(Period::Year);
         }
         Ok(Self::new(table, tally, &publishers, Some(&dating)))
@@ -123,26 +114,27 @@ impl Basis {
         publishers: &[&str],
         dating: Option<&Dating<'_>>,
     ) -> Self {
-        let mut met: BTreeMap<&str, Vec<&FileTally>> = BTreeMap::new();
+        let mut files_by_publisher: BTreeMap<&str, Vec<&FileTally>> = BTreeMap::new();
         for (publisher, file) in publishers.iter().zip(&tally.files) {
             if file.selected > 0 || file.unjudged.rows > 0 {
-                met.entry(publisher).or_default().push(file);
+                files_by_publisher.entry(publisher).or_default().push(file);
             }
         }
 
         let counts_masked_rows = !tally.masked_columns.is_empty();
         let mut basis = Self { counts_masked_rows, ..Self::default() };
-        basis.warnings.extend(about_unjudged(table, tally, publishers));
+        basis.warnings.extend(unjudged_rows_warning(table, tally, publishers));
         // Only a table that is not combined has no publishers' names.
         if publishers.iter().all(|name| name.is_empty()) {
-            basis.warnings.extend(about_repeats(table, tally));
+            basis.warnings.extend(repeated_rows_warning(table, tally));
             basis.note_few_repeats(tally);
         }
 
         if let Some(dating) = dating {
-            let selected =
-                met.iter().filter(|(_, files)| files.iter().any(|file| file.selected > 0));
-            basis.periods = dating.periods(selected.map(|(publisher, _)| *publisher));
+            let with_selected_rows = files_by_publisher
+                .iter()
+                .filter(|(_, files)| files.iter().any(|file| file.selected > 0));
+            basis.periods = dating.periods(with_selected_rows.map(|(publisher, _)| *publisher));
             basis.warnings.extend(dating.warnings(tally, &basis.periods));
             basis.absent = dating.absence(tally, publishers);
             if tally.has_totals && !dating.is_by_publisher {
@@ -150,8 +142,8 @@ impl Basis {
             }
         }
 
-        for (publisher, files) in met {
-            let mut totals = add_up(publisher, &files, basis.periods.of(publisher));
+        for (publisher, files) in files_by_publisher {
+            let mut totals = publisher_basis(publisher, &files, basis.periods.of(publisher));
             if !table.knows_copies() {
                 totals.repeated = None;
             }
@@ -164,21 +156,39 @@ impl Basis {
 /// Returns the column that dates the rows of a query: one that it uses, or else one that nearly every
 /// row has. It reads the disk.
 fn time_column<'t>(table: &'t TableFile, tally: &Tally) -> Result<Option<&'t Field>, QueryError> {
-    let times = || table.fields().iter().filter(|field| field.is_time());
+    let time_fields = || table.fields().iter().filter(|field| field.is_time());
     let grouped = tally.groups.iter().filter_map(|group| table.field(&group.column));
-    let selected = |field: &Field| tally.scope.days(field.key());
-    let bounded = times().filter(|field| selected(field).is_bounded());
-    let filtered = times().filter(|field| !selected(field).complement().is_empty());
+    let selected_days = |field: &Field| tally.scope.days(field.key());
+    let bounded = time_fields().filter(|field| selected_days(field).is_bounded());
+    let filtered = time_fields().filter(|field| !selected_days(field).complement().is_empty());
     if let Some(used) = grouped.chain(bounded).chain(filtered).find(|field| field.is_time()) {
         return Ok(Some(used));
     }
 
-    for field in times() {
+    for field in time_fields() {
         if dates_most_rows(table, field)? {
             return Ok(Some(field));
         }
     }
     Ok(None)
+}
+
+/// Returns a column of dates and its days, if `time` has only their years. Such dates show how much of
+/// each year there is.
+fn dates_beside_years<'t>(
+    table: &'t TableFile,
+    time: &Field,
+    time_extent: Option<DayRange>,
+) -> Result<Option<(&'t Field, DayRange)>, QueryError> {
+    let is_date = |field: &Field| field.column().kind() == Kind::Date;
+    if is_date(time) {
+        return Ok(None);
+    }
+    let Some(dates) = table.fields().iter().find(|field| is_date(field)) else { return Ok(None) };
+    let Some(days) = table.covered_days(dates.key())? else { return Ok(None) };
+
+    let has_same_years = Some(days.widened(12)) == time_extent;
+    Ok((has_same_years && dates_most_rows(table, dates)?).then_some((dates, days)))
 }
 
 fn dates_most_rows(table: &TableFile, field: &Field) -> Result<bool, QueryError> {
@@ -187,7 +197,7 @@ fn dates_most_rows(table: &TableFile, field: &Field) -> Result<bool, QueryError>
 }
 
 /// Adds up the tallies of one publisher's files.
-fn add_up(publisher: &str, files: &[&FileTally], days: Option<&DaySet>) -> PublisherBasis {
+fn publisher_basis(publisher: &str, files: &[&FileTally], days: Option<&DaySet>) -> PublisherBasis {
     let unjudged: Portion = files.iter().map(|file| file.unjudged).sum();
     let repeated: Portion = files.iter().flat_map(|file| file.repeats.values().copied()).sum();
     let mut basis = PublisherBasis::default();
@@ -208,7 +218,7 @@ pub fn intervals(days: &DaySet) -> Vec<String> {
 }
 
 /// Returns a warning if a figure counts equal rows of one file.
-fn about_repeats(table: &TableFile, tally: &Tally) -> Option<Warning> {
+fn repeated_rows_warning(table: &TableFile, tally: &Tally) -> Option<Warning> {
     let repeats = tally.files.iter().filter_map(|file| file.repeats.get(&Repeat::InFile));
     let repeated: Portion = repeats.copied().sum();
     let affects_figure = repeated.rows > 0 && (tally.has_totals || tally.has_averages);
@@ -221,11 +231,11 @@ fn about_repeats(table: &TableFile, tally: &Tally) -> Option<Warning> {
         "Some rows are exactly the same as an earlier row, and all are included.",
     );
     let warning = Warning::from_code(WarningCode::RepeatedRows, message);
-    Some(counted(warning, &[("", repeated)], table, tally))
+    Some(with_row_count(warning, &[("", repeated)], table, tally))
 }
 
 /// Returns a warning about rows that cannot be placed because a value is masked or unreadable.
-fn about_unjudged(table: &TableFile, tally: &Tally, publishers: &[&str]) -> Option<Warning> {
+fn unjudged_rows_warning(table: &TableFile, tally: &Tally, publishers: &[&str]) -> Option<Warning> {
     let portions = publishers.iter().copied().zip(tally.files.iter().map(|file| file.unjudged));
     let doubted: Vec<Doubted<'_>> = portions.filter(|(_, portion)| portion.rows > 0).collect();
     let texts = if tally.masked_columns == tally.unjudged_columns {
@@ -240,12 +250,15 @@ fn about_unjudged(table: &TableFile, tally: &Tally, publishers: &[&str]) -> Opti
         )
     };
 
-    let mut warning = naming(WarningCode::RowsUnjudged, &tally.unjudged_columns, texts)?;
-    let named = doubted.iter().map(|(publisher, _)| publisher).filter(|name| !name.is_empty());
-    if let Some(origin) =
-        naming(WarningCode::RowsUnjudged, named, ("De kommer från {}.", "They are from {}."))
-    {
+    let mut warning = warning_naming(WarningCode::RowsUnjudged, &tally.unjudged_columns, texts)?;
+    let publisher_names =
+        doubted.iter().map(|(publisher, _)| publisher).filter(|name| !name.is_empty());
+    if let Some(origin) = warning_naming(
+        WarningCode::RowsUnjudged,
+        publisher_names,
+        ("De kommer från {}.", "They are from {}."),
+    ) {
         messages::append(&mut warning.message, &origin.message);
     }
-    Some(counted(warning, &doubted, table, tally).about(tally.unjudged_columns.first()?))
+    Some(with_row_count(warning, &doubted, table, tally).about(tally.unjudged_columns.first()?))
 }

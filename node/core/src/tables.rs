@@ -185,17 +185,18 @@ impl Tables {
 
         let agency = view.summary.agency;
         let dataset = view.summary.id;
-        let mut records =
+        let mut record_iris =
             vec![Editions::iri(&dataset), FileGrouping::iri(&dataset), TableDetails::iri(&dataset)];
         match self.select(&view, wanted)?.target {
-            Target::File(shared, _) => records.push(FileSchemas::iri(&dataset, &shared.name)),
+            Target::File(edition, _) => record_iris.push(FileSchemas::iri(&dataset, &edition.name)),
             Target::MultiFile(table) => {
                 let Some(merged) = self.combiner.current_files(&table) else { return Ok(None) };
                 hasher.update(merged.fingerprint().as_bytes());
             }
         }
 
-        for entity in records.iter().map(|iri| EntityId::of(&agency, iri)).chain([dataset]) {
+        let entities = record_iris.iter().map(|iri| EntityId::of(&agency, iri)).chain([dataset]);
+        for entity in entities {
             let record =
                 self.index.reader().newest_of(&agency, &entity).map_err(IndexError::from)?;
             if let Some(record) = record {
@@ -223,36 +224,47 @@ impl Tables {
             self.ensure_served(view)?;
         }
 
-        let name = match name {
-            Some(name) if files.iter().all(|file| file.name != name) => {
-                let addressed = self.index.file_groups(view)?.find_file(name);
-                Some(addressed.map_or(name, |file| &file.name))
-            }
-            name => name,
+        let file = match name {
+            Some(name) => self.find_named_file(view, name)?,
+            None => default_file(files, hash),
         };
-
-        let is_wanted = |file: &&DataFile| match (name, hash) {
-            (Some(name), _) => file.name == name,
-            (None, Some(hash)) => file.editions.iter().any(|edition| edition.file == *hash),
-            (None, None) => file.has_table(),
-        };
-        let first_file = || if name.is_none() { files.first() } else { None };
-        // Links and citations keep working when a file is replaced by one with another name.
-        let had_the_name = |file: &&DataFile| {
-            let schemas = file_schemas(&self.index, named, &file.name).ok().flatten();
-            schemas.is_some_and(|schemas| {
-                schemas.former_names.iter().any(|former| Some(&**former) == name)
-            })
-        };
-        let renamed = || files.iter().find(had_the_name);
-        let Some(file) = files.iter().find(is_wanted).or_else(first_file).or_else(renamed) else {
+        let Some(file) = file else {
             return Err(TableError::NoFile(files.iter().map(|file| file.name.clone()).collect()));
         };
 
-        let edition =
-            file.editions.iter().find(|edition| hash.is_none_or(|hash| edition.file == *hash));
+        let edition = match hash {
+            Some(hash) => file.editions.iter().find(|edition| edition.file == *hash),
+            None => file.editions.first(),
+        };
         let edition = edition.ok_or(TableError::NoEdition)?.clone();
         Ok(SharedEdition { named, name: file.name.clone(), edition })
+    }
+
+    /// Finds a file by its name, by the address of its table, or by a former name.
+    fn find_named_file<'v>(
+        &self,
+        view: &'v DatasetView,
+        name: &str,
+    ) -> Result<Option<&'v DataFile>, IndexError> {
+        let file_named = |name: &str| view.files.iter().find(|file| file.name == name);
+        if let Some(file) = file_named(name) {
+            return Ok(Some(file));
+        }
+        let name = match self.index.file_groups(view)?.find_file(name) {
+            Some(addressed) => &addressed.name,
+            None => name,
+        };
+
+        // Links and citations keep working when a file is replaced by one with another name.
+        let named = DatasetRef { agency: view.summary.agency, dataset: view.summary.id };
+        let is_renamed = |file: &&DataFile| self.had_name(named, file, name).unwrap_or(false);
+        Ok(file_named(name).or_else(|| view.files.iter().find(is_renamed)))
+    }
+
+    /// Returns whether a file has replaced one with this name.
+    fn had_name(&self, named: DatasetRef, file: &DataFile, name: &str) -> Result<bool, IndexError> {
+        let schemas = file_schemas(&self.index, named, &file.name)?;
+        Ok(schemas.is_some_and(|schemas| schemas.former_names.iter().any(|former| former == name)))
     }
 
     /// Finds the edition to compare `new` with: the one with the hash `since`, or else the previous
@@ -262,18 +274,22 @@ impl Tables {
         new: &SharedEdition,
         since: Option<FileId>,
     ) -> Result<SharedEdition, TableError> {
-        let previous = || {
-            let editions = self.index.editions(&new.named.agency, &new.named.dataset).ok()??;
-            let file = editions.files.into_iter().find(|file| file.name == new.name)?;
-            let mut hashes = file.editions.into_iter().map(|edition| edition.file);
-            hashes.find(|hash| *hash == new.edition.file)?;
-            hashes.next()
-        };
-
-        let Some(since) = since.or_else(previous) else {
+        let Some(since) = since.or_else(|| self.previous_edition_hash(new)) else {
             return Err(TableError::NoEarlierEdition(new.name.clone()));
         };
         self.edition(&DatasetName::Id(new.dataset()), Some(&new.name), Some(&since))
+    }
+
+    fn previous_edition_hash(&self, shared: &SharedEdition) -> Option<FileId> {
+        let Ok(Some(editions)) = self.index.editions(&shared.named.agency, &shared.named.dataset)
+        else {
+            return None;
+        };
+        let file = editions.files.into_iter().find(|file| file.name == shared.name)?;
+        // The newest edition comes first.
+        let position =
+            file.editions.iter().position(|edition| edition.file == shared.edition.file)?;
+        file.editions.get(position + 1).map(|edition| edition.file)
     }
 
     /// Returns the signed schema of an edition. Editions of 0.1.0 have none. It reads the disk.
@@ -288,21 +304,26 @@ impl Tables {
         table: &OpenTable,
         is_newest: bool,
     ) -> Result<DefaultChart, TableError> {
-        let known = match &table.origin {
+        let chart = match &table.origin {
+            // Only the first table of a file has a signed chart.
             Origin::Edition(shared, 0) => {
-                let signed = self.schema(shared)?.map(|schema| schema.chart);
-                // Only the newest edition has a signed chart.
-                signed.filter(|chart| {
-                    chart.as_ref().map_or(is_newest, |chart| !chart.may_lack_marks())
-                })
+                let Some(schema) = self.schema(shared)? else { return Ok(DefaultChart::Unknown) };
+                let is_reliable = match &schema.chart {
+                    Some(chart) => !chart.may_lack_marks(),
+                    // An earlier edition may have a chart, because only the newest keeps a signed one.
+                    None => is_newest,
+                };
+                if !is_reliable {
+                    return Ok(DefaultChart::Unknown);
+                }
+                schema.chart
             }
-            Origin::MultiFile(merged) => Some(merged.default_chart()?.cloned()),
-            Origin::Edition(..) | Origin::Combined(_) | Origin::Sql(_) => None,
+            Origin::MultiFile(merged) => merged.default_chart()?.cloned(),
+            Origin::Edition(..) | Origin::Combined(_) | Origin::Sql(_) => {
+                return Ok(DefaultChart::Unknown);
+            }
         };
-        match known {
-            Some(chart) => Ok(DefaultChart::Known(chart.map(Box::new))),
-            None => Ok(DefaultChart::Unknown),
-        }
+        Ok(DefaultChart::Known(chart.map(Box::new)))
     }
 
     /// Opens a table of an edition, unless the file must be fetched or parsed. It reads the disk.
@@ -342,4 +363,16 @@ impl Tables {
         let stored = folders.find_map(|files| files.table_bytes(&shared.edition.file));
         stored.unwrap_or(shared.edition.bytes)
     }
+}
+
+/// Returns the file for a request that names none: the one that has the edition `hash`, or without
+/// a hash the first that has a table. If there is no such file, it is the first of all.
+fn default_file<'f>(files: &'f [DataFile], hash: Option<&FileId>) -> Option<&'f DataFile> {
+    let preferred = match hash {
+        Some(hash) => {
+            files.iter().find(|file| file.editions.iter().any(|edition| edition.file == *hash))
+        }
+        None => files.iter().find(|file| file.has_table()),
+    };
+    preferred.or_else(|| files.first())
 }

@@ -16,28 +16,32 @@ pub(crate) fn sentence(swedish: impl Into<String>, english: impl Into<String>) -
 }
 
 /// Returns a warning about some names, if there are any. `{}` in the texts stands for them.
-pub(crate) fn naming<S: AsRef<str>>(
+pub(crate) fn warning_naming<S: AsRef<str>>(
     code: WarningCode,
     names: impl IntoIterator<Item = S>,
     (swedish, english): (&str, &str),
 ) -> Option<Warning> {
-    let names = listed(names)?;
+    let names = list_names(names)?;
     let message =
         sentence(swedish.replace("{}", &names.swedish), english.replace("{}", &names.english));
     Some(Warning::from_code(code, message))
 }
 
 /// Lists the first of some names and counts the rest, if there are any.
-pub(crate) fn listed<S: AsRef<str>>(names: impl IntoIterator<Item = S>) -> Option<Sentence> {
-    let short = |name: S| name.as_ref().chars().take(NAME_CHARS_MAX).collect::<String>();
-    let names: BTreeSet<String> = names.into_iter().map(short).collect();
-    let first = names.iter().take(NAMED_MAX).map(String::as_str).collect::<Vec<_>>().join(", ");
+pub(crate) fn list_names<S: AsRef<str>>(names: impl IntoIterator<Item = S>) -> Option<Sentence> {
+    let shorten = |name: S| name.as_ref().chars().take(NAME_CHARS_MAX).collect::<String>();
+    let names: BTreeSet<String> = names.into_iter().map(shorten).collect();
+    let first_names =
+        names.iter().take(NAMED_MAX).map(String::as_str).collect::<Vec<_>>().join(", ");
+    if names.is_empty() {
+        return None;
+    }
     match names.len().saturating_sub(NAMED_MAX) {
-        _ if names.is_empty() => None,
-        0 => Some(sentence(&first, &first)),
-        more => {
-            Some(sentence(format!("{first} och {more} till"), format!("{first} and {more} more")))
-        }
+        0 => Some(sentence(&first_names, &first_names)),
+        more => Some(sentence(
+            format!("{first_names} och {more} till"),
+            format!("{first_names} and {more} more"),
+        )),
     }
 }
 
@@ -55,13 +59,13 @@ pub(super) fn known_sum(portion: Portion) -> Option<f64> {
 }
 
 /// Writes a plain number with these marks for thousands and decimals.
-fn written(plain: &str, [thousands, decimal]: [char; 2]) -> String {
-    let (whole, fraction) = plain.split_once('.').unwrap_or((plain, "00"));
+fn with_digit_groups(plain: &str, [thousands, decimal]: [char; 2]) -> String {
+    let (integer_part, fraction) = plain.split_once('.').unwrap_or((plain, "00"));
     let mut text = String::new();
-    for (index, digit) in whole.chars().enumerate() {
-        if (whole.len() - index).is_multiple_of(3)
-            && text.ends_with(|last: char| last.is_ascii_digit())
-        {
+    for (index, digit) in integer_part.chars().enumerate() {
+        let starts_group = (integer_part.len() - index).is_multiple_of(3);
+        let follows_digit = text.ends_with(|last: char| last.is_ascii_digit());
+        if starts_group && follows_digit {
             text.push(thousands);
         }
         text.push(digit);
@@ -70,7 +74,7 @@ fn written(plain: &str, [thousands, decimal]: [char; 2]) -> String {
 }
 
 /// Adds the number of rows in doubt to a warning, and their sum if the query has one.
-pub(crate) fn counted(
+pub(crate) fn with_row_count(
     mut warning: Warning,
     doubted: &[Doubted<'_>],
     table: &TableFile,
@@ -79,17 +83,44 @@ pub(crate) fn counted(
     let total: Portion = doubted.iter().map(|(_, portion)| *portion).sum();
     let unit = tally.summed.as_ref().and_then(|key| table.field(key)?.column().unit());
     let unit = unit.map_or_default(|unit| format!(" {unit:.NAME_CHARS_MAX$}"));
-    let write = |[start, singular, plural, with]: [&str; 4], marks| {
-        let rows = written(&total.rows.to_string(), marks);
-        let noun = if total.rows == 1 { singular } else { plural };
-        let sum = known_sum(total)
-            .map(|sum| format!(", {with} {}{unit}", written(&format!("{sum:.2}"), marks)));
-        format!("{start} {rows} {noun}{}.", sum.unwrap_or_default())
-    };
-    let size = sentence(
-        write(["Det gäller", "rad", "rader", "med summan"], ['\u{a0}', ',']),
-        write(["This concerns", "row", "rows", "with a sum of"], [',', '.']),
-    );
+    let size = sentence(SWEDISH_COUNT.describe(total, &unit), ENGLISH_COUNT.describe(total, &unit));
     append(&mut warning.message, &size);
     warning
+}
+
+/// The words and the notation of a sentence that counts rows, in one language.
+struct CountWording {
+    start: &'static str,
+    singular: &'static str,
+    plural: &'static str,
+    before_sum: &'static str,
+    /// The marks for thousands and for decimals.
+    marks: [char; 2],
+}
+
+const SWEDISH_COUNT: CountWording = CountWording {
+    start: "Det gäller",
+    singular: "rad",
+    plural: "rader",
+    before_sum: "med summan",
+    marks: ['\u{a0}', ','],
+};
+
+const ENGLISH_COUNT: CountWording = CountWording {
+    start: "This concerns",
+    singular: "row",
+    plural: "rows",
+    before_sum: "with a sum of",
+    marks: [',', '.'],
+};
+
+impl CountWording {
+    fn describe(&self, portion: Portion, unit: &str) -> String {
+        let Self { start, singular, plural, before_sum, marks } = *self;
+        let rows = with_digit_groups(&portion.rows.to_string(), marks);
+        let noun = if portion.rows == 1 { singular } else { plural };
+        let sum = known_sum(portion).map(|sum| with_digit_groups(&format!("{sum:.2}"), marks));
+        let sum_clause = sum.map_or_default(|sum| format!(", {before_sum} {sum}{unit}"));
+        format!("{start} {rows} {noun}{sum_clause}.")
+    }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use dela_tables::basis::{DayRange, DaySet, Tally};
 use dela_tables::{GroupBy, Period, Warning, WarningCode};
 
-use super::messages::naming;
+use super::messages::warning_naming;
 
 /// The most unbroken periods that a text names.
 const RANGES_NAMED_MAX: usize = 8;
@@ -32,16 +32,22 @@ pub(crate) struct StatedGaps {
 
 /// Writes stated periods for people, such as `2019 – 2021, 2022-02 – 2022-06`.
 pub fn period_names(days: &DaySet) -> String {
-    let name = |range: DayRange| match range.ends() {
-        _ if range != range.widened(12) => range.to_string(),
-        [first, _] if range.length() <= 366 => format!("{first:.4}"),
-        [first, last] => format!("{first:.4} – {last:.4}"),
-    };
-    let mut names: Vec<String> = days.ranges().map(name).collect();
+    let mut names: Vec<String> = days.ranges().map(period_name).collect();
     if names.len() > RANGES_NAMED_MAX {
+        // An ellipsis replaces all between the first few and the last.
         names.splice(RANGES_NAMED_MAX - 1..names.len() - 1, ["…".to_owned()]);
     }
     names.join(", ")
+}
+
+fn period_name(range: DayRange) -> String {
+    let is_whole_years = range == range.widened(12);
+    if !is_whole_years {
+        return range.to_string();
+    }
+    // The year is the first four characters of a date.
+    let [first, last] = range.ends();
+    if range.length() <= 366 { format!("{first:.4}") } else { format!("{first:.4} – {last:.4}") }
 }
 
 /// The days that each publisher covers within a query's filters. They are empty if none is known.
@@ -91,9 +97,9 @@ impl Periods {
     /// Returns a warning for sums by the month of the year, unless each month occurs equally often.
     fn uneven_seasons(&self) -> Option<Warning> {
         let uneven = self.0.iter().filter(|(_, days)| days.has_uneven_seasons());
-        naming(
+        warning_naming(
             WarningCode::UnequalPeriods,
-            uneven.map(|(name, days)| labelled(name, days)),
+            uneven.map(|(name, days)| label_with_days(name, days)),
             (
                 "Vissa månader har rader från fler år än andra: {}. Gruppera också efter år.",
                 "Some months have rows from more years than others: {}. Group by the year too.",
@@ -108,8 +114,8 @@ impl Periods {
             return None;
         }
 
-        let examples = distinct.iter().map(|(days, name)| labelled(name, days));
-        naming(
+        let examples = distinct.iter().map(|(days, name)| label_with_days(name, days));
+        warning_naming(
             WarningCode::UnequalPeriods,
             examples,
             (
@@ -122,7 +128,7 @@ impl Periods {
 
 /// Returns a warning about publishers whose rows are all from other days than the selected ones.
 pub(crate) fn other_periods(publishers: impl Iterator<Item = impl AsRef<str>>) -> Option<Warning> {
-    naming(
+    warning_naming(
         WarningCode::UnequalPeriods,
         publishers,
         (
@@ -132,7 +138,7 @@ pub(crate) fn other_periods(publishers: impl Iterator<Item = impl AsRef<str>>) -
     )
 }
 
-fn labelled(publisher: &str, days: &DaySet) -> String {
+fn label_with_days(publisher: &str, days: &DaySet) -> String {
     if publisher.is_empty() {
         days.to_string()
     } else if days.is_empty() {
@@ -169,7 +175,7 @@ impl<'a> Dating<'a> {
     }
 
     /// Returns the number of months in each group, if they are known.
-    fn step(&self) -> Option<i64> {
+    fn months_per_group(&self) -> Option<i64> {
         self.by_time.as_ref()?.period.and_then(Period::months)
     }
 
@@ -206,20 +212,21 @@ impl<'a> Dating<'a> {
         if tally.has_totals && tally.pools_years {
             warnings.extend(periods.uneven_seasons());
         }
-        warnings.extend(self.about_missing_periods(tally, periods));
-        warnings.extend(self.about_partial_periods(tally, periods));
+        warnings.extend(self.missing_periods_warning(tally, periods));
+        warnings.extend(self.partial_periods_warning(tally, periods));
         warnings
     }
 
-    fn about_missing_periods(&self, tally: &Tally, periods: &Periods) -> Option<Warning> {
-        let holes = self.lacking(periods, |coverage| match &coverage.stated {
+    fn missing_periods_warning(&self, tally: &Tally, periods: &Periods) -> Option<Warning> {
+        let missing_days = self.name_lacking_days(periods, |coverage| match &coverage.stated {
             Some(gaps) => gaps.missing.clone(),
             None if !tally.has_totals => DaySet::default(),
             None if self.by_time.is_none() => coverage.days.holes(),
             // A period that lacks all rows has no figure.
-            None => {
-                coverage.days.holes().intersection(&coverage.days.widened(self.step().unwrap_or(1)))
-            }
+            None => coverage
+                .days
+                .holes()
+                .intersection(&coverage.days.widened(self.months_per_group().unwrap_or(1))),
         });
         let texts = if self.coverage.values().any(|coverage| coverage.stated.is_some()) {
             (
@@ -232,18 +239,18 @@ impl<'a> Dating<'a> {
                 "Some periods have no rows, so sums and counts may be too low. Missing: {}.",
             )
         };
-        naming(WarningCode::MissingMonths, holes, texts)
+        warning_naming(WarningCode::MissingMonths, missing_days, texts)
     }
 
-    fn about_partial_periods(&self, tally: &Tally, periods: &Periods) -> Option<Warning> {
+    fn partial_periods_warning(&self, tally: &Tally, periods: &Periods) -> Option<Warning> {
         // A year's average depends on the seasons that it covers.
-        let has_yearly_averages = tally.has_averages && self.step() == Some(12);
-        let ends = self.lacking(periods, |coverage| {
-            let stated = coverage.stated.iter().flat_map(|gaps| gaps.partial.ranges());
+        let has_yearly_averages = tally.has_averages && self.months_per_group() == Some(12);
+        let uncovered_days = self.name_lacking_days(periods, |coverage| {
+            let stated_gaps = coverage.stated.iter().flat_map(|gaps| gaps.partial.ranges());
             if tally.has_totals || has_yearly_averages {
-                self.beyond_ends(coverage).ranges().chain(stated).collect()
+                self.days_beyond_ends(coverage).ranges().chain(stated_gaps).collect()
             } else {
-                stated.collect()
+                stated_gaps.collect()
             }
         });
         let texts = if has_yearly_averages && !tally.has_totals {
@@ -257,26 +264,38 @@ impl<'a> Dating<'a> {
                 "The rows cover only a part of a period, so its figure may be too low. Missing: {}.",
             )
         };
-        naming(WarningCode::PartialPeriod, ends, texts)
+        warning_naming(WarningCode::PartialPeriod, uncovered_days, texts)
     }
 
     /// Returns the days of the selected or grouped periods that are before or after a publisher's.
-    fn beyond_ends(&self, own: &Coverage) -> DaySet {
-        let needed = if self.by_time.is_none() && self.selected.is_bounded() && !own.days.is_empty()
-        {
+    fn days_beyond_ends(&self, coverage: &Coverage) -> DaySet {
+        let is_one_figure = self.by_time.is_none() && self.selected.is_bounded();
+        let needed_days = if is_one_figure && !coverage.days.is_empty() {
             self.selected.clone()
         } else {
-            // A query for nothing but a ledger's stray rows is as incomplete as their period.
-            let is_stray = own.days.intersection(&self.selected).is_empty();
-            let months = self.step().or(is_stray.then_some(1));
-            let with_rows = own.with_rows.intersection(&self.selected);
-            months.map_or_default(|months| with_rows.widened(months))
+            self.periods_with_selected_rows(coverage)
         };
-        needed.without(&DaySet::from_iter(own.days.extent()))
+        needed_days.without(&DaySet::from_iter(coverage.days.extent()))
+    }
+
+    /// Returns all days of the periods that a publisher's selected rows are grouped into.
+    fn periods_with_selected_rows(&self, coverage: &Coverage) -> DaySet {
+        let has_only_stray_rows = coverage.days.intersection(&self.selected).is_empty();
+        let months = match self.months_per_group() {
+            Some(months) => months,
+            // A query for nothing but a ledger's stray rows is as incomplete as their month.
+            None if has_only_stray_rows => 1,
+            None => return DaySet::default(),
+        };
+        coverage.with_rows.intersection(&self.selected).widened(months)
     }
 
     /// Names the selected days that each publisher lacks, with the publisher.
-    fn lacking(&self, periods: &Periods, days_of: impl Fn(&Coverage) -> DaySet) -> Vec<String> {
+    fn name_lacking_days(
+        &self,
+        periods: &Periods,
+        days_of: impl Fn(&Coverage) -> DaySet,
+    ) -> Vec<String> {
         let named = periods.0.keys().filter_map(|name| {
             let coverage = self.coverage.get(name)?;
             let days = days_of(coverage).intersection(&self.selected);
@@ -285,7 +304,7 @@ impl<'a> Dating<'a> {
             } else if name.is_empty() && coverage.stated.is_some() {
                 Some(period_names(&days))
             } else {
-                Some(labelled(name, &days))
+                Some(label_with_days(name, &days))
             }
         });
         named.collect()

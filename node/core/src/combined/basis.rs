@@ -9,7 +9,7 @@ use dela_tables::{Warning, WarningCode};
 use super::doubts::Doubt;
 use super::table::{CombinedTable, IncludedFile};
 use super::warnings::{self, ABOUT_ROWS};
-use crate::basis::messages::{Doubted, counted, naming};
+use crate::basis::messages::{Doubted, warning_naming, with_row_count};
 use crate::basis::{Basis, Dating};
 use crate::query::specifications::Participant;
 
@@ -138,8 +138,8 @@ impl CombinedTable {
                 .map(|(index, portion)| (files[index].publisher(), portion))
                 .collect();
             let publishers = doubted.iter().map(|(publisher, _)| publisher);
-            if let Some(warning) = naming(code, publishers, (swedish, english)) {
-                warnings.push(counted(warning, &doubted, &self.table, tally));
+            if let Some(warning) = warning_naming(code, publishers, (swedish, english)) {
+                warnings.push(with_row_count(warning, &doubted, &self.table, tally));
             }
         }
         warnings
@@ -241,7 +241,7 @@ fn snapshot_sum_warning(
         }
     }
     periods_by_publisher.retain(|_, stated_periods| stated_periods.len() > 1);
-    naming(
+    warning_naming(
         WarningCode::SumOverPeriods,
         periods_by_publisher.keys(),
         (

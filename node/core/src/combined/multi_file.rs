@@ -14,7 +14,7 @@ use dela_tables::{Chart, QueryError, Request, Sentence, Warning, WarningCode, Wi
 
 use super::table::{Absence, CombinedTable, IncludedFile, MissingData};
 use crate::basis::Basis;
-use crate::basis::messages::{append, counted, listed, naming, sentence};
+use crate::basis::messages::{append, list_names, sentence, warning_naming, with_row_count};
 use crate::query::citation::StateHash;
 use crate::query::file_groups::MultiFileTable;
 
@@ -261,8 +261,8 @@ impl CombinedTable {
             "Rows of {} are also in another file or sheet, and all are included.",
         );
         let warning =
-            naming(WarningCode::MayCountTwice, copies.iter().map(|(file, _)| file), texts)?;
-        Some(counted(warning, &copies, &self.table, tally))
+            warning_naming(WarningCode::MayCountTwice, copies.iter().map(|(file, _)| file), texts)?;
+        Some(with_row_count(warning, &copies, &self.table, tally))
     }
 
     fn doubt_warnings(
@@ -275,7 +275,7 @@ impl CombinedTable {
         for (code, swedish, english) in DOUBTS {
             let doubted = self.doubted_files(code, tally, days);
             let names = doubted.into_iter().map(|index| &files[index].file);
-            warnings.extend(naming(code, names, (swedish, english)));
+            warnings.extend(warning_naming(code, names, (swedish, english)));
         }
         warnings
     }
@@ -304,7 +304,7 @@ impl CombinedTable {
     fn skipped_file_warnings(&self) -> impl Iterator<Item = Warning> {
         let differing: Vec<_> = self.differing.iter().map(|skipped| &skipped.file).collect();
         let equal = self.skipped.iter().filter(|skipped| skipped.same_as.is_some());
-        let counted_once = naming(
+        let counted_once = warning_naming(
             WarningCode::CountedOnce,
             equal.map(|skipped| &skipped.file).filter(|file| !differing.contains(file)),
             (
@@ -316,7 +316,9 @@ impl CombinedTable {
             "{} är utelämnad som ett annat format av samma rader, men innehållet skiljer sig.",
             "{} is left out as another format of the same rows, but their cells differ.",
         );
-        naming(WarningCode::RepresentationsDiffer, differing, texts).into_iter().chain(counted_once)
+        warning_naming(WarningCode::RepresentationsDiffer, differing, texts)
+            .into_iter()
+            .chain(counted_once)
     }
 
     /// Passes on the files' own warnings: one of each kind, with the files that have it.
@@ -331,7 +333,7 @@ impl CombinedTable {
             "There are more warnings about {}. Open a file on its own to see them.",
         );
         let files_with_more = kinds.flatten().map(|(file, _)| file);
-        warnings.extend(naming(WarningCode::FileWarnings, files_with_more, texts));
+        warnings.extend(warning_naming(WarningCode::FileWarnings, files_with_more, texts));
         warnings
     }
 
@@ -407,9 +409,9 @@ fn warning_for_same_reason(missing: &[&MissingData]) -> Option<Warning> {
             "Tabellen är ofullständig: rader från {} saknas.",
             "The table is partial: rows from {} are missing.",
         );
-        naming(WarningCode::Partial, files, texts)?
+        warning_naming(WarningCode::Partial, files, texts)?
     } else {
-        naming(WarningCode::LinkedOnly, files, ("{} är inte med.", "{} is not included."))?
+        warning_naming(WarningCode::LinkedOnly, files, ("{} är inte med.", "{} is not included."))?
     };
     append(&mut warning.message, &first.reason_for_part());
     Some(warning)
@@ -417,8 +419,8 @@ fn warning_for_same_reason(missing: &[&MissingData]) -> Option<Warning> {
 
 /// Returns a sentence that names some columns, and the files that lack any of them.
 fn missing_columns_sentence(lacking: &[(&str, BTreeSet<&str>)]) -> Option<Sentence> {
-    let columns = listed(lacking.iter().map(|(column, _)| column))?;
-    let files = listed(lacking.iter().flat_map(|(_, files)| files))?;
+    let columns = list_names(lacking.iter().map(|(column, _)| column))?;
+    let files = list_names(lacking.iter().flat_map(|(_, files)| files))?;
     let (swedish, english) = if lacking.len() > 1 { ("någon av ", "some of ") } else { ("", "") };
     Some(sentence(
         format!("I {} saknas {swedish}{}.", files.swedish, columns.swedish),
@@ -435,7 +437,7 @@ fn join_warnings(by_file: &[(&str, &Warning)]) -> Option<Warning> {
     }
 
     let other_files = by_file.iter().map(|(file, _)| file).filter(|file| **file != first);
-    if let Some(others) = listed(other_files) {
+    if let Some(others) = list_names(other_files) {
         let more = sentence(
             format!("Något liknande gäller {}.", others.swedish),
             format!("Something similar applies to {}.", others.english),
@@ -458,5 +460,5 @@ fn unit_warning(files: &[&IncludedFile]) -> Option<Warning> {
         "Bara vissa filer nämner en enhet: {}. Beloppen är inte omräknade.",
         "Only some files mention a unit: {}. The amounts are not converted.",
     );
-    naming(WarningCode::UnitDoubtful, scaled, texts)
+    warning_naming(WarningCode::UnitDoubtful, scaled, texts)
 }

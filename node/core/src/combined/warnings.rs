@@ -9,7 +9,7 @@ use dela_tables::basis::Scope;
 use dela_tables::{Warning, WarningCode};
 
 use super::table::{Absence, CombinedTable, SkippedFile};
-use crate::basis::messages::{append, naming, sentence};
+use crate::basis::messages::{append, sentence, warning_naming};
 use crate::query::specifications::Participant;
 
 /// The warnings about some rows, in Swedish and English. `{}` stands for their publishers.
@@ -98,7 +98,7 @@ pub(super) fn about_absence(table: &CombinedTable, scope: &Scope) -> Vec<Warning
     let selected_publishers_absent_for =
         |is_reason| publishers_absent_for(is_reason).filter(|name| scope.admits(name));
 
-    let mut partial = naming(
+    let mut partial = warning_naming(
         WarningCode::Partial,
         publishers_absent_for(Absence::makes_partial),
         (
@@ -112,7 +112,7 @@ pub(super) fn about_absence(table: &CombinedTable, scope: &Scope) -> Vec<Warning
         append(&mut warning.message, gaps);
     }
 
-    let not_shared = naming(
+    let not_shared = warning_naming(
         WarningCode::NotShared,
         selected_publishers_absent_for(|reason| {
             matches!(reason, Absence::NoFile | Absence::NotPublic)
@@ -122,7 +122,7 @@ pub(super) fn about_absence(table: &CombinedTable, scope: &Scope) -> Vec<Warning
             "Datasets from {} share no public table, so they are not included.",
         ),
     );
-    let linked = naming(
+    let linked = warning_naming(
         WarningCode::LinkedOnly,
         selected_publishers_absent_for(|reason| reason == Absence::LinkedOnly),
         (
@@ -147,7 +147,7 @@ pub(super) fn about_formats(differing: &[SkippedFile], met: &[&Participant]) -> 
     let met: BTreeSet<_> = met.iter().map(|participant| participant.named.dataset).collect();
     let differing_in_result =
         differing.iter().filter(|file| met.contains(&file.participant.named.dataset));
-    naming(
+    warning_naming(
         WarningCode::RepresentationsDiffer,
         differing_in_result.map(|file| format!("{} ({})", file.file, file.participant.publisher)),
         (
@@ -161,7 +161,7 @@ pub(super) fn about_licences(participants: &[&Participant]) -> Vec<Warning> {
     let licences: BTreeSet<&String> =
         participants.iter().flat_map(|participant| &participant.licences).collect();
     let several_licences = if licences.len() > 1 {
-        naming(
+        warning_naming(
             WarningCode::SeveralLicences,
             &licences,
             (
@@ -177,7 +177,7 @@ pub(super) fn about_licences(participants: &[&Participant]) -> Vec<Warning> {
         .iter()
         .filter(|participant| participant.licences.is_empty())
         .map(|participant| &participant.publisher);
-    let no_licence = naming(
+    let no_licence = warning_naming(
         WarningCode::NoLicence,
         unlicensed,
         (
@@ -195,10 +195,11 @@ mod tests {
     #[test]
     fn a_warning_names_only_a_few() {
         let texts = ("Av {}.", "From {}.");
-        assert_eq!(naming(WarningCode::Partial, [""; 0], texts), None);
-        let message = naming(WarningCode::Partial, "GFEDCBAA".chars().map(String::from), texts)
-            .unwrap()
-            .message;
+        assert_eq!(warning_naming(WarningCode::Partial, [""; 0], texts), None);
+        let message =
+            warning_naming(WarningCode::Partial, "GFEDCBAA".chars().map(String::from), texts)
+                .unwrap()
+                .message;
         assert_eq!(message.english, "From A, B, C, D, E and 2 more.");
     }
 }

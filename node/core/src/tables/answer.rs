@@ -38,7 +38,7 @@ impl OpenTable {
     /// Filters, sorts, groups and aggregates the rows. It reads the disk.
     pub fn answer(&self, request: &Request, conditions: &Conditions) -> Result<Answer, TableError> {
         self.require(conditions)?;
-        let (mut cursor, mut basis) = self.run(request)?;
+        let (mut cursor, mut basis) = self.run_with_basis(request)?;
         self.place_masking_notice(request, &mut cursor, &mut basis)?;
         drop_repeated_causes(&mut cursor, &mut basis);
 
@@ -55,8 +55,8 @@ impl OpenTable {
         Ok(answer)
     }
 
-    fn run(&self, request: &Request) -> Result<(Cursor, Basis), QueryError> {
-        let is_tallied = match &self.origin {
+    fn run_with_basis(&self, request: &Request) -> Result<(Cursor, Basis), QueryError> {
+        let needs_tally = match &self.origin {
             Origin::Sql(sql) => return Ok((self.file.run(request)?, sql.basis.clone())),
             Origin::Combined(_) => true,
             // The tally shows which of the warnings about its files concern these rows.
@@ -66,7 +66,7 @@ impl OpenTable {
             _ => !request.aggregates.is_empty(),
         };
 
-        if is_tallied {
+        if needs_tally {
             let (cursor, tally) = self.file.run_tallied(request)?;
             Ok((cursor, self.basis_of(tally)?))
         } else {
@@ -93,13 +93,16 @@ impl OpenTable {
         basis: &mut Basis,
     ) -> Result<(), QueryError> {
         let Some(notice) = self.masking_notice() else { return Ok(()) };
-        if !basis.counts_masked_rows && cursor.has_masked_cells(request)? {
+        let stays_warning = !basis.counts_masked_rows && cursor.has_masked_cells(request)?;
+        if stays_warning {
             return Ok(());
         }
 
-        let is_other = |warning: &Warning| !warning.is(WarningCode::Redacted);
-        cursor.retain_warnings(is_other);
-        basis.warnings.retain(is_other);
+        // The answer shows no masked cell, or another warning counts them, so a note is enough.
+
+        let is_other_warning = |warning: &Warning| !warning.is(WarningCode::Redacted);
+        cursor.retain_warnings(is_other_warning);
+        basis.warnings.retain(is_other_warning);
         basis.notes.push(notice.clone());
         Ok(())
     }
@@ -111,17 +114,25 @@ impl OpenTable {
 
         // The rows of several publishers are listed in order to be added up.
         if request.aggregates.is_empty() && matches!(self.origin, Origin::Combined(_)) {
-            let mut counted = request.clone();
-            counted.aggregates.push(Aggregate::new("", Function::Count));
-            let (_, tally) = self.file.tally(&counted)?;
-            let basis = self.basis_of(tally)?;
+            let basis = self.basis_of_count(request)?;
             for doubt in basis.warnings.into_iter().chain(basis.notes) {
                 if !doubts.contains(&doubt) {
                     doubts.push(doubt);
                 }
             }
         }
-        TableError::of_doubts(&doubts).map_or(Ok(()), Err)
+        match TableError::of_doubts(&doubts) {
+            Some(error) => Err(error),
+            None => Ok(()),
+        }
+    }
+
+    /// Returns the basis that a count of a request's rows would have.
+    fn basis_of_count(&self, request: &Request) -> Result<Basis, QueryError> {
+        let mut count_request = request.clone();
+        count_request.aggregates.push(Aggregate::new("", Function::Count));
+        let (_, tally) = self.file.tally(&count_request)?;
+        self.basis_of(tally)
     }
 }
 
@@ -182,17 +193,21 @@ fn selects_rows(request: &Request) -> bool {
 
 /// Drops the warnings of a table or its files whose cause a warning about this result states better.
 fn drop_repeated_causes(cursor: &mut Cursor, basis: &mut Basis) {
-    let find_warning =
+    let result_warning =
         |code| cursor.result_warnings().iter().find(|warning| warning.is(code)).cloned();
-    let adds_totals = find_warning(WarningCode::IncludesTotals).is_some();
-    let partial = find_warning(WarningCode::PartialTable);
+    let result_warns_of_totals = result_warning(WarningCode::IncludesTotals).is_some();
+    let partial_result_warning = result_warning(WarningCode::PartialTable);
 
-    let is_kept = |warning: &Warning| {
-        let is_same_total = adds_totals && warning.is(WarningCode::TotalRow);
-        let is_same_cut = warning.is(WarningCode::PartialTable)
-            && partial.as_ref().is_some_and(|own| own != warning);
-        !is_same_total && !is_same_cut
+    // A warning about this result states its cause better than one about the whole table.
+    let is_superseded = |warning: &Warning| {
+        if warning.is(WarningCode::TotalRow) {
+            result_warns_of_totals
+        } else if warning.is(WarningCode::PartialTable) {
+            partial_result_warning.as_ref().is_some_and(|better| better != warning)
+        } else {
+            false
+        }
     };
-    cursor.retain_warnings(is_kept);
-    basis.warnings.retain(is_kept);
+    cursor.retain_warnings(|warning| !is_superseded(warning));
+    basis.warnings.retain(|warning| !is_superseded(warning));
 }

@@ -4,17 +4,17 @@
 
 use dela_catalogue::language::{Words, words};
 use dela_protocol::api::DatasetView;
-use dela_protocol::edition::DataFile;
+use dela_protocol::edition::{DataFile, Edition};
 use dela_protocol::id::EntityId;
 use dela_tables::specification::columns;
 use dela_tables::{Warning, WarningCode};
 
-use super::selection::{Notices, about_table};
+use super::selection::{Notices, table_files_warning};
 use super::{OpenTable, Origin, Selection, TableError, Tables, Target, Wanted};
 use crate::basis::messages::sentence;
 use crate::combined::{Absence, MergedFiles};
 use crate::files::cache::DatasetRef;
-use crate::files::tables::{edition_schema, file_schemas, instructions};
+use crate::files::tables::{edition_schema, instructions};
 use crate::publish::storage::edition_files::SharedEdition;
 use crate::query::IndexError;
 use crate::query::citation::{Citation, EditionSum, StateHash};
@@ -94,11 +94,13 @@ impl Tables {
         groups: &FileGroups<'_>,
         SharedEdition { named, name, edition }: &SharedEdition,
     ) -> Result<CitedTable, IndexError> {
-        let reading = instructions(&self.index, *named, name, edition)?;
-        let is_whole = groups.table_of(name).is_none_or(|table| table.lone_file().is_some());
+        let read_by = instructions(&self.index, *named, name, edition)?;
+        let is_whole_table = groups.table_of(name).is_none_or(|table| table.lone_file().is_some());
+        let uses_file_names = false;
         Ok(CitedTable {
-            address: if is_whole { groups.address_of(name) } else { name.clone() },
-            citation: StateHash::of_file(edition.file, &reading).cite(edition.issued_at, false),
+            address: if is_whole_table { groups.address_of(name) } else { name.clone() },
+            citation: StateHash::of_file(edition.file, &read_by)
+                .cite(edition.issued_at, uses_file_names),
         })
     }
 
@@ -112,45 +114,76 @@ impl Tables {
         self.ensure_served(view)?;
         let groups = self.index.file_groups(view)?;
         let named = DatasetRef { agency: view.summary.agency, dataset: view.summary.id };
-        let (table_name, own_files) = self.cited_files(named, &groups, wanted.name.as_deref())?;
-        let selection = |target, name: &str, notices, cited_file| Selection {
-            dataset: named.dataset,
-            target,
-            name: wanted.name.clone().unwrap_or_else(|| name.to_owned()),
-            notices,
-            is_pinned: true,
-            cited_file,
-            citation: Some(citation),
-        };
-
-        if let Some(shared) = find_edition(named, &groups, &own_files, &citation) {
-            let reading = instructions(&self.index, named, &shared.name, &shared.edition)?;
-            require_state(StateHash::of_file(shared.edition.file, &reading), &citation)?;
-
-            let cited = self.cite_file(&groups, &shared)?;
-            let notices = Notices::of_file(&groups, &shared, wanted);
-            let name = shared.name.clone();
-            let target = Target::File(Box::new(shared), wanted.index.unwrap_or_default());
-            return Ok(selection(target, &name, notices, Some(cited)));
+        let (table_name, table_files) = self.cited_files(named, &groups, wanted.name.as_deref())?;
+        match find_edition(named, &groups, &table_files, &citation) {
+            Some(edition) => self.select_cited_file(&groups, edition, wanted, citation),
+            None => self.select_cited_state(
+                named,
+                &groups,
+                (&table_name, &table_files),
+                wanted,
+                citation,
+            ),
         }
+    }
 
-        let Some(state) = groups.cited_state(&table_name, &citation) else {
-            let end = self.diagnose_end(named, &groups, (&table_name, &own_files), &citation)?;
+    fn select_cited_file(
+        &self,
+        groups: &FileGroups<'_>,
+        shared: SharedEdition,
+        wanted: &Wanted,
+        citation: Citation,
+    ) -> Result<Selection, TableError> {
+        let read_by = instructions(&self.index, shared.named, &shared.name, &shared.edition)?;
+        require_state(StateHash::of_file(shared.edition.file, &read_by), &citation)?;
+
+        let cited_file = self.cite_file(groups, &shared)?;
+        Ok(Selection {
+            dataset: shared.named.dataset,
+            name: wanted.name.clone().unwrap_or_else(|| shared.name.clone()),
+            notices: Notices::of_file(groups, &shared, wanted),
+            target: Target::File(Box::new(shared), wanted.index.unwrap_or_default()),
+            is_pinned: true,
+            cited_file: Some(cited_file),
+            citation: Some(citation),
+        })
+    }
+
+    /// Finds the cited state of a multi-file table, or the reason why it has ended.
+    fn select_cited_state(
+        &self,
+        named: DatasetRef,
+        groups: &FileGroups<'_>,
+        (table_name, files): (&str, &[&DataFile]),
+        wanted: &Wanted,
+        citation: Citation,
+    ) -> Result<Selection, TableError> {
+        let Some(state) = groups.cited_state(table_name, &citation) else {
+            let end = self.diagnose_end(named, groups, (table_name, files), &citation)?;
             return Err(TableError::CitationEnded(end));
         };
-        let hash = self.combiner.state_hash(&state.table)?;
-        require_state(hash.ok_or(TableError::CitationEnded(CitationEnd::Unknown))?, &citation)?;
-        if wanted.index.is_some_and(|index| index > 0) {
-            return Err(TableError::NoSheets(table_name));
+        let Some(hash) = self.combiner.state_hash(&state.table)? else {
+            return Err(TableError::CitationEnded(CitationEnd::Unknown));
+        };
+        require_state(hash, &citation)?;
+        if wanted.names_later_sheet() {
+            return Err(TableError::NoSheets(table_name.to_owned()));
         }
 
-        let files = if state.is_confirmed {
-            about_table(&groups, &state.table, wanted)
+        let warning = if state.is_confirmed {
+            table_files_warning(groups, &state.table, wanted)
         } else {
-            Some(about_regrouped_files())
+            Some(regrouped_files_warning())
         };
-        let notices = Notices { files, ..Notices::default() };
-        Ok(selection(Target::MultiFile(Box::new(state.table)), &table_name, notices, None))
+        Ok(Selection {
+            dataset: named.dataset,
+            name: wanted.name.clone().unwrap_or_else(|| table_name.to_owned()),
+            notices: Notices { files: warning, ..Notices::default() },
+            target: Target::MultiFile(Box::new(state.table)),
+            is_pinned: true,
+            cited_file: None,
+            citation: Some(citation),
+        })
     }
 
     /// Returns the multi-file table that a name leads to, and the files that it means. If there is no
@@ -161,38 +194,35 @@ impl Tables {
         groups: &FileGroups<'a>,
         name: Option<&str>,
     ) -> Result<(String, Vec<&'a DataFile>), IndexError> {
-        let of_table = |table: MultiFileTable| {
+        let with_its_files = |table: MultiFileTable| {
             let files = groups.files().iter().filter(|file| table.has(&file.name)).collect();
             (table.name, files)
         };
-        let of_files = |files| (TOGETHER.to_owned(), files);
+        let as_unnamed_table = |files| (TOGETHER.to_owned(), files);
         let Some(name) = name else {
             return Ok(match groups.tables().next() {
-                Some(table) => of_table(table),
-                None => of_files(groups.files().iter().collect()),
+                Some(table) => with_its_files(table),
+                None => as_unnamed_table(groups.files().iter().collect()),
             });
         };
 
         if let Some(file) = groups.file(name) {
-            return Ok(of_files(vec![file]));
+            return Ok(as_unnamed_table(vec![file]));
         }
         let named_table = groups.table(name).map(|table| Addressed::Table(table.into()));
         match named_table.or(groups.addressed(name)) {
-            Some(Addressed::Table(table)) => return Ok(of_table(*table)),
-            Some(Addressed::File(file)) => return Ok(of_files(vec![file])),
+            Some(Addressed::Table(table)) => return Ok(with_its_files(*table)),
+            Some(Addressed::File(file)) => return Ok(as_unnamed_table(vec![file])),
             None => {}
         }
 
         let mut renamed = Vec::new();
         for file in groups.files() {
-            let schemas = file_schemas(&self.index, named, &file.name)?;
-            if schemas
-                .is_some_and(|schemas| schemas.former_names.iter().any(|former| former == name))
-            {
+            if self.had_name(named, file, name)? {
                 renamed.push(file);
             }
         }
-        Ok(of_files(renamed))
+        Ok(as_unnamed_table(renamed))
     }
 
     /// Finds out why the editions of a citation are gone.
@@ -203,8 +233,8 @@ impl Tables {
         (table, files): (&str, &[&DataFile]),
         citation: &Citation,
     ) -> Result<CitationEnd, IndexError> {
-        let signed = self.index.reader().removals().of(&named.agency);
-        let removals = signed.iter().flat_map(|set| set.removals());
+        let removal_set = self.index.reader().removals().of(&named.agency);
+        let removals = removal_set.iter().flat_map(|set| set.removals());
         let removals: Vec<_> =
             removals.filter(|removal| removal.dataset == named.dataset).collect();
         if groups.is_cited_state_removed(table, citation, &removals) {
@@ -228,19 +258,31 @@ impl Tables {
 fn find_edition(
     named: DatasetRef,
     groups: &FileGroups<'_>,
-    own_files: &[&DataFile],
+    table_files: &[&DataFile],
     citation: &Citation,
 ) -> Option<SharedEdition> {
-    let own = own_files.iter().map(|file| (*file, true));
-    let all = groups.files().iter().map(|file| (file, false));
-    own.chain(all).find_map(|(file, is_own)| {
-        let editions =
-            file.editions.iter().filter(|edition| is_own || edition.issued_at == citation.at);
-        let cited =
-            editions.filter(|edition| EditionSum::of_file(edition.file) == citation.editions);
-        // The same bytes may have been published twice, so the cited time is preferred.
-        let edition = cited.min_by_key(|edition| edition.issued_at != citation.at)?.clone();
-        Some(SharedEdition { named, name: file.name.clone(), edition })
+    let has_cited_bytes =
+        |edition: &&Edition| EditionSum::of_file(edition.file) == citation.editions;
+    let has_cited_time = |edition: &&Edition| edition.issued_at == citation.at;
+    let shared = |file: &DataFile, edition: &Edition| SharedEdition {
+        named,
+        name: file.name.clone(),
+        edition: edition.clone(),
+    };
+
+    // The same bytes may have been published twice, so the cited time is preferred.
+    for file in table_files {
+        let mut with_cited_bytes = file.editions.iter().filter(has_cited_bytes);
+        let at_cited_time = with_cited_bytes.clone().find(has_cited_time);
+        if let Some(edition) = at_cited_time.or_else(|| with_cited_bytes.next()) {
+            return Some(shared(file, edition));
+        }
+    }
+
+    // A file that has left the table must match in time too, because another may have the same bytes.
+    groups.files().iter().find_map(|file| {
+        let edition = file.editions.iter().filter(has_cited_time).find(has_cited_bytes)?;
+        Some(shared(file, edition))
     })
 }
 
@@ -256,7 +298,7 @@ fn require_state(hash: StateHash, citation: &Citation) -> Result<(), TableError>
 }
 
 /// Anybody can compute the citation of such files, so they are not presented as the publisher's table.
-fn about_regrouped_files() -> Warning {
+fn regrouped_files_warning() -> Warning {
     let message = sentence(
         "Resultatet gäller de filer som länken anger. De är inte samma som utgivaren nu räknar till \
          tabellen för den tiden.",
@@ -272,7 +314,7 @@ fn cite_files(table: &MultiFileTable, hash: StateHash, uses_file_names: bool) ->
 }
 
 /// Returns whether a table has the rows that any other node would give it.
-fn is_settled(merged: &MergedFiles) -> bool {
+fn is_same_on_every_node(merged: &MergedFiles) -> bool {
     let is_local = |reason: Absence| reason.is_temporary() || reason == Absence::TooLarge;
     merged.as_of.is_none() && !merged.missing.iter().any(|missing| is_local(missing.reason))
 }
@@ -282,16 +324,20 @@ impl Selection {
     /// have changed during the wait.
     pub fn confirm(&self, merged: &MergedFiles) -> Result<(), TableError> {
         let Target::MultiFile(table) = &self.target else { return Ok(()) };
-        let is_other = merged.description().edition != table.edition;
         let Some(citation) = &self.citation else {
-            return if self.is_pinned && is_other { Err(TableError::NoEdition) } else { Ok(()) };
+            let has_changed = merged.description().edition != table.edition;
+            return if self.is_pinned && has_changed { Err(TableError::NoEdition) } else { Ok(()) };
         };
 
         // The next attempt finds the earlier state, or the cause of its end.
         if !merged.state_hash().matches(citation) || merged.as_of.is_some() {
             return Err(TableError::Pending);
         }
-        if is_settled(merged) { Ok(()) } else { Err(TableError::of_missing_files(merged)) }
+        if is_same_on_every_node(merged) {
+            Ok(())
+        } else {
+            Err(TableError::of_missing_files(merged))
+        }
     }
 }
 
@@ -304,9 +350,11 @@ impl OpenTable {
     ) -> Option<(EntityId, CitedTable)> {
         let cited = match &self.origin {
             Origin::Edition(..) => self.cited_file.clone()?,
-            Origin::MultiFile(merged) if is_settled(merged) => {
-                let mut texts = query.into_iter().flat_map(<[&str; 2]>::from);
-                let uses_file_names = texts.any(|text| text.contains(columns::FILE));
+            Origin::MultiFile(merged) if is_same_on_every_node(merged) => {
+                // A query that uses the column of file names gives other rows if a file is renamed.
+                let uses_file_names = query.into_iter().any(|(name, value)| {
+                    name.contains(columns::FILE) || value.contains(columns::FILE)
+                });
                 cite_files(merged.description(), merged.state_hash(), uses_file_names)
             }
             Origin::MultiFile(_) | Origin::Combined(_) | Origin::Sql(_) => return None,

@@ -18,7 +18,7 @@ use dela_tables::{
 use super::OpenTable;
 use super::population::Population;
 use crate::basis::Basis;
-use crate::basis::messages::{naming, sentence};
+use crate::basis::messages::{sentence, warning_naming};
 use crate::combined::CombinedTable;
 
 /// What a measure is related to.
@@ -111,12 +111,24 @@ fn refused(swedish: &str, english: &str) -> QueryError {
 
 /// Returns the sum of the main amount if the rows have periods, and otherwise the number of rows.
 pub fn default_measure(source: &CombinedTable) -> Aggregate {
-    let is_dated = source.coverage.values().any(|own| !own.days.is_empty());
+    let is_dated = source.coverage.values().any(|coverage| !coverage.days.is_empty());
     let mut terms = source.specification.definition.columns.iter();
     match terms.find(|term| is_dated && term.meaning.summing == Summing::Always) {
         Some(term) => Aggregate::new(&*term.name, Function::Sum),
         None => Aggregate::new("", Function::Count),
     }
+}
+
+/// Returns a request for the measure and the number of rows of every publisher, in the same rows.
+fn request_by_publisher(request: &Request, measure: &Aggregate) -> Request {
+    let mut request = request.clone();
+    request.groups = vec![GroupBy::new(PUBLISHER, None)];
+    request.aggregates = vec![measure.clone(), Aggregate::new("", Function::Count)];
+    request.query.after = 0;
+    request.query.limit = usize::MAX;
+    request.query.sort = None;
+    request.query.columns.clear();
+    request
 }
 
 impl Figures {
@@ -134,13 +146,7 @@ impl Figures {
             ));
         }
 
-        let mut request = request.clone();
-        request.groups = vec![GroupBy::new(PUBLISHER, None)];
-        request.aggregates = vec![measure.clone(), Aggregate::new("", Function::Count)];
-        request.query.after = 0;
-        request.query.limit = usize::MAX;
-        request.query.sort = None;
-        request.query.columns.clear();
+        let request = request_by_publisher(request, measure);
 
         let mut figures = Self::totals(source, &request)?;
         match method.compared_as {
@@ -153,12 +159,17 @@ impl Figures {
         }
 
         if let Some(name) = &method.similar_to {
-            let similar = figures.population.similar_to(name);
-            let is_kept = |publisher: &str| publisher == name || similar.contains(publisher);
-            figures.all.retain(|figure| is_kept(&figure.publisher));
-            figures.basis.publishers.retain(|own| own.publisher.as_deref().is_some_and(is_kept));
+            figures.retain_similar_to(name);
         }
         Ok(figures)
+    }
+
+    /// Keeps only one publisher, and those of about its size.
+    fn retain_similar_to(&mut self, name: &str) {
+        let similar = self.population.similar_to(name);
+        let is_kept = |publisher: &str| publisher == name || similar.contains(publisher);
+        self.all.retain(|figure| is_kept(&figure.publisher));
+        self.basis.publishers.retain(|basis| basis.publisher.as_deref().is_some_and(is_kept));
     }
 
     /// Puts the largest figure first.
@@ -172,36 +183,39 @@ impl Figures {
         let (mut cursor, tally) = source.table.run_tallied(request)?;
         let mut all = Vec::new();
         while let Some(batch) = cursor.next_batch()? {
-            // If the measure is itself the number of rows, one column serves as both.
-            let ([names, values, rows] | [names, values @ rows]) = batch.table().columns() else {
-                break;
+            let (names, measures, row_counts) = match batch.table().columns() {
+                [names, measures, row_counts] => (names, measures, row_counts),
+                // If the measure is itself the number of rows, one column serves as both.
+                [names, row_counts] => (names, row_counts, row_counts),
+                _ => break,
             };
-            all.extend((0..batch.table().rows()).map(|row| {
-                let total =
-                    plain_cell(values, values.value(row)).trim_end_matches(['%', ' ']).parse().ok();
-                Figure {
+            for row in 0..batch.table().rows() {
+                let cell = measures.value(row);
+                let total = plain_cell(measures, cell).trim_end_matches(['%', ' ']).parse().ok();
+                all.push(Figure {
                     publisher: names.value(row).to_owned(),
-                    cell: values.value(row).to_owned(),
+                    cell: cell.to_owned(),
                     total,
                     value: total,
-                    rows: rows.value(row).parse().unwrap_or_default(),
-                }
-            }));
+                    rows: row_counts.value(row).parse().unwrap_or_default(),
+                });
+            }
         }
 
         let mut basis = source.basis(tally);
         basis.warnings.splice(..0, cursor.warnings().iter().cloned());
         basis.notes.extend_from_slice(cursor.notes());
+        let measure_field = cursor.fields().get(1).cloned();
         Ok(Self {
             all,
-            field: cursor.fields().get(1).cloned(),
+            field: measure_field,
             basis,
             population: Population::default(),
             compared: None,
         })
     }
 
-    fn warn(&mut self, warnings: impl IntoIterator<Item = Warning>) {
+    fn add_warnings(&mut self, warnings: impl IntoIterator<Item = Warning>) {
         for warning in warnings {
             if !self.basis.warnings.contains(&warning) {
                 self.basis.warnings.push(warning);
@@ -212,11 +226,11 @@ impl Figures {
     /// Turns each total into a percentage of the sum. There are no shares if the signs differ.
     fn divide_by_sum(&mut self) {
         let sum: f64 = self.all.iter().filter_map(|figure| figure.total).sum();
-        let opposite =
+        let with_opposite_sign =
             self.all.iter().filter(|figure| figure.total.is_some_and(|total| total * sum < 0.0));
-        let warning = naming(
+        let warning = warning_naming(
             WarningCode::OppositeSigns,
-            opposite.map(|figure| &figure.publisher),
+            with_opposite_sign.map(|figure| &figure.publisher),
             (
                 "Summan för {} har omvänt tecken, så andelar kan inte beräknas.",
                 "The sum for {} has the opposite sign, so there are no shares.",
@@ -230,6 +244,6 @@ impl Figures {
         }
 
         let absent = self.basis.absent.take();
-        self.warn(warning.into_iter().chain(absent));
+        self.add_warnings(warning.into_iter().chain(absent));
     }
 }

@@ -38,13 +38,14 @@ impl Conditions {
 
     /// Fails unless a combined table meets the conditions. A version that is still being built may.
     pub fn check(&self, combined: &CombinedTable) -> Result<(), TableError> {
-        let version_error = self.other_version(&combined.version);
+        let version_error = self.version_mismatch(&combined.version);
         let is_outdated = self.needs_all_rows() && combined.as_of.is_some();
         let lacks_rows = self.needs_all_rows() && combined.is_partial();
         if version_error.is_none() && !is_outdated && !lacks_rows {
             return Ok(());
         }
 
+        // A table that is still being built may meet the conditions later.
         let is_catching_up = combined.gaps.iter().any(|gap| gap.reason == GapReason::CatchingUp);
         if is_catching_up || is_outdated || combined.lacks(Absence::Pending) {
             return Err(TableError::Pending);
@@ -70,7 +71,7 @@ impl Conditions {
         }
     }
 
-    fn other_version(&self, current: &str) -> Option<TableError> {
+    fn version_mismatch(&self, current: &str) -> Option<TableError> {
         let requested =
             self.version.clone().filter(|version| !version.eq_ignore_ascii_case(current))?;
         Some(TableError::OtherVersion { current: current.to_owned(), requested })
@@ -84,7 +85,7 @@ impl OpenTable {
             return conditions.check(combined);
         }
         if conditions.version.is_some()
-            && let Some(error) = conditions.other_version(&self.version())
+            && let Some(error) = conditions.version_mismatch(&self.version())
         {
             return Err(error);
         }

@@ -15,6 +15,21 @@ use crate::basis::Basis;
 /// each 31 December, and a missing row in that is unknown.
 const DATES_PER_PERIOD_MIN: usize = 2;
 
+/// Returns the first group of a request that divides its rows into periods, and their length.
+fn period_grouping<'r>(
+    request: &'r Request,
+    chart: &Chart,
+    basis: &Basis,
+) -> Option<(&'r GroupBy, Period)> {
+    // Dates that are months already need no grouping into months.
+    let axis_has_months = basis.is_by_stated_date && chart.step == Some(Step::Month);
+    request.groups.iter().find_map(|group| match group.period {
+        Some(period) => Some((group, period)),
+        None if axis_has_months && group.column == chart.along => Some((group, Period::Month)),
+        None => None,
+    })
+}
+
 impl OpenTable {
     /// Gives a position to every period of a line that draws `aggregate` from the answer to a request.
     /// It reads the disk.
@@ -24,13 +39,7 @@ impl OpenTable {
         (request, aggregate): (&Request, &Aggregate),
         basis: &Basis,
     ) -> Result<(), QueryError> {
-        // Dates that are months already need no grouping into months.
-        let has_months = basis.is_by_stated_date && chart.step == Some(Step::Month);
-        let dates = request.groups.iter().find_map(|group| {
-            let is_axis = has_months && group.column == chart.along;
-            Some((group, group.period.or(is_axis.then_some(Period::Month))?))
-        });
-        let Some((dates, period)) = dates else { return Ok(()) };
+        let Some((dates, period)) = period_grouping(request, chart, basis) else { return Ok(()) };
 
         let is_stated = basis.is_by_stated_date && self.snapshot_column().is_none();
         let are_events = match aggregate.function {
@@ -39,13 +48,16 @@ impl OpenTable {
             _ => return Ok(()),
         };
 
-        let has_zeros = are_events
-            && (is_stated || self.has_finer_dates(&dates.column, period)?)
+        // An empty period is zero only if the table would have had its rows. Otherwise it is a gap.
+        let lists_every_event =
+            are_events && (is_stated || self.has_finer_dates(&dates.column, period)?);
+        let empty_means_zero = lists_every_event
             && !self.may_hide_rows(basis)
             && !self.selects_periods(request, dates);
-        let is_whole =
-            |line: Option<&str>, days: DayRange| has_zeros && basis.periods.covers(line, days);
-        chart.show_every_period(period, is_whole);
+        let is_zero_if_empty = |line: Option<&str>, days: DayRange| {
+            empty_means_zero && basis.periods.covers(line, days)
+        };
+        chart.show_every_period(period, is_zero_if_empty);
         Ok(())
     }
 
@@ -62,7 +74,7 @@ impl OpenTable {
 
     /// Returns whether the table's dates are finer than the periods that they are grouped into.
     fn has_finer_dates(&self, column: &str, period: Period) -> Result<bool, QueryError> {
-        let longest_days = match period {
+        let period_days_max = match period {
             Period::Year => 366,
             Period::Quarter => 92,
             Period::Month => 31,
@@ -70,11 +82,11 @@ impl OpenTable {
         };
         let Some(days) = self.file.covered_days(column)? else { return Ok(false) };
 
-        let periods =
-            usize::try_from((days.last - days.first) / longest_days + 1).unwrap_or(usize::MAX);
+        let period_count =
+            usize::try_from((days.last - days.first) / period_days_max + 1).unwrap_or(usize::MAX);
         Ok(self
             .field(column)
-            .is_some_and(|dates| dates.distinct() / DATES_PER_PERIOD_MIN >= periods))
+            .is_some_and(|dates| dates.distinct() / DATES_PER_PERIOD_MIN >= period_count))
     }
 
     /// Returns whether rows of the period may exist, but be masked, undated, left out or missing.

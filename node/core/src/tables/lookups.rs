@@ -40,8 +40,8 @@ impl OpenTable {
             Err(QueryError::Refused(_)) => None,
             Err(other) => return Err(other),
         };
-        let batch = batch.filter(|batch| batch.table().rows() > 0);
-        Ok(batch.and_then(|batch| batch.table().row(0).next().map(str::to_owned)))
+        let Some(batch) = batch.filter(|batch| batch.table().rows() > 0) else { return Ok(None) };
+        Ok(batch.table().row(0).next().map(str::to_owned))
     }
 
     /// Returns the rows that pass the filters and the search of a query.

@@ -181,18 +181,18 @@ impl OpenTable {
 
     /// Returns how an SQL query names it, and its later editions. A result of SQL has no name.
     pub fn as_sql_table(&self) -> Option<SqlTable> {
-        let mut named = SqlTable::default();
-        named.dataset = self.dataset().map(|id| id.to_string());
-        named.file = self.link_name().map(str::to_owned);
+        let mut sql_table = SqlTable::default();
+        sql_table.dataset = self.dataset().map(|id| id.to_string());
+        sql_table.file = self.link_name().map(str::to_owned);
         match &self.origin {
-            Origin::Edition(_, index @ 1..) => named.table = u16::try_from(*index).ok(),
+            Origin::Edition(_, index @ 1..) => sql_table.table = u16::try_from(*index).ok(),
             Origin::Edition(..) | Origin::MultiFile(_) => {}
             Origin::Combined(combined) => {
-                named.specification = Some(combined.specification.id.to_string());
+                sql_table.specification = Some(combined.specification.id.to_string());
             }
             Origin::Sql(_) => return None,
         }
-        Some(named)
+        Some(sql_table)
     }
 
     /// Writes a request as SQL, in which the table has this name.

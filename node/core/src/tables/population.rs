@@ -38,7 +38,7 @@ pub struct Population {
     pub(super) areas: Vec<(Area, f64)>,
 }
 
-fn unclear(swedish: &str, english: &str) -> QueryError {
+fn unclear_table(swedish: &str, english: &str) -> QueryError {
     let hint = sentence(
         "Den som valde tabellen kan ange kolumn och filter.",
         "the operator or author who chose it can state its column and filters",
@@ -47,7 +47,7 @@ fn unclear(swedish: &str, english: &str) -> QueryError {
 }
 
 fn several_rows() -> QueryError {
-    unclear(
+    unclear_table(
         "Befolkningstabellen har flera rader för samma plats och år.",
         "the population table has several rows for one place and year",
     )
@@ -72,17 +72,21 @@ impl Population {
             Self { year: layout.year, column: layout.count, areas, ..Self::default() };
 
         for (publisher, area) in publishers {
-            let count = match population.count(area)? {
-                None if area.level == Level::County => {
-                    area.code.as_ref().and_then(|code| population.sum_within(code))
-                }
-                count => count,
-            };
-            population.inhabitants.extend(count.map(|count| ((*publisher).to_owned(), count)));
+            if let Some(count) = population.inhabitants_of(area)? {
+                population.inhabitants.insert((*publisher).to_owned(), count);
+            }
         }
 
-        population.check()?;
+        population.require_plausible()?;
         Ok(population)
+    }
+
+    /// A county that the table lacks is the sum of its municipalities.
+    fn inhabitants_of(&self, area: &Area) -> Result<Option<f64>, QueryError> {
+        match (self.count(area)?, &area.code) {
+            (None, Some(code)) if area.level == Level::County => Ok(self.sum_within(code)),
+            (count, _) => Ok(count),
+        }
     }
 
     fn count(&self, area: &Area) -> Result<Option<f64>, QueryError> {
@@ -99,22 +103,23 @@ impl Population {
 
     /// Fails unless the numbers can be inhabitants. A density or a growth is plausible in a city, so
     /// the other municipalities are checked too.
-    fn check(&self) -> Result<(), QueryError> {
-        let known = self
+    fn require_plausible(&self) -> Result<(), QueryError> {
+        let municipalities = self
             .areas
             .iter()
             .filter(|(area, _)| area.level == Level::Municipality && area.code.is_some());
-        let implausible = known.clone().filter(|(_, count)| !is_plausible(*count)).count();
-        let are_most_plausible = 10 * implausible <= known.count();
-        if are_most_plausible
-            && self.inhabitants.values().copied().all(is_plausible)
-            && self.sum_within("").is_none_or(|sum| PLAUSIBLE_IN_ALL.contains(&sum))
-        {
+        let implausible = municipalities.clone().filter(|(_, count)| !is_plausible(*count)).count();
+        let are_most_plausible = 10 * implausible <= municipalities.count();
+        let are_publishers_plausible = self.inhabitants.values().copied().all(is_plausible);
+        // Every code begins with the empty prefix.
+        let is_country_plausible =
+            || self.sum_within("").is_none_or(|sum| PLAUSIBLE_IN_ALL.contains(&sum));
+        if are_most_plausible && are_publishers_plausible && is_country_plausible() {
             return Ok(());
         }
 
         let column = &self.column;
-        Err(unclear(
+        Err(unclear_table(
             &format!(
                 "Talen i befolkningstabellens kolumn ”{column:.60}” är inte rimliga som folkmängd."
             ),
@@ -126,19 +131,20 @@ impl Population {
 
     /// Returns a publisher and the ten closest in size, among those with half to twice its inhabitants.
     pub fn similar_to(&self, publisher: &str) -> BTreeSet<&str> {
-        let Some(own) = self.inhabitants.get(publisher) else { return BTreeSet::new() };
+        let Some(own_inhabitants) = self.inhabitants.get(publisher) else { return BTreeSet::new() };
 
         // Half or twice the inhabitants is a distance of 1.
         let mut by_distance: Vec<_> = self
             .inhabitants
             .iter()
-            .map(|(name, count)| ((count / own).log2().abs(), &**name))
+            .map(|(name, count)| ((count / own_inhabitants).log2().abs(), &**name))
             .collect();
         by_distance.sort_by(|(distance, name), (other_distance, other_name)| {
             let itself_first = (*other_name == publisher).cmp(&(*name == publisher));
             distance.total_cmp(other_distance).then(itself_first)
         });
 
+        // These are the publisher itself and ten others.
         let closest = by_distance.into_iter().take(11);
         closest.filter(|(distance, _)| *distance <= 1.0).map(|(_, name)| name).collect()
     }

@@ -133,19 +133,7 @@ impl Provenance {
         self.lists.push(("basis", json!(publishers).to_string()));
 
         for basis in publishers {
-            let PublisherBasis { used, unread, unjudged, repeated, .. } = basis;
-            let names = basis.table.iter().chain(&basis.publisher).chain(&basis.days);
-            let line =
-                |counts| names.clone().cloned().chain([counts]).collect::<Vec<_>>().join("; ");
-            let repeats = |word| repeated.map_or_default(|rows| format!(", {rows} {word}"));
-            let swedish =
-                format!("{used} rader använda, {unread} utan värde, {unjudged} ej bedömda");
-            let english = format!("{used} rows used, {unread} unread, {unjudged} unjudged");
-            let counts = Sentence {
-                swedish: line(swedish + &repeats("upprepade")),
-                english: line(english + &repeats("repeated")),
-            };
-            self.lines.push((words("Underlag", "Basis"), counts));
+            self.lines.push((words("Underlag", "Basis"), basis_line(basis)));
         }
     }
 
@@ -179,6 +167,21 @@ impl Provenance {
     }
 }
 
+/// Describes one publisher's rows: their table, publisher and days, and then their counts.
+fn basis_line(basis: &PublisherBasis) -> Sentence {
+    let PublisherBasis { used, unread, unjudged, repeated, .. } = basis;
+    let repeats = |word| repeated.map_or_default(|rows| format!(", {rows} {word}"));
+    let swedish = format!("{used} rader använda, {unread} utan värde, {unjudged} ej bedömda")
+        + &repeats("upprepade");
+    let english =
+        format!("{used} rows used, {unread} unread, {unjudged} unjudged") + &repeats("repeated");
+
+    let labels = basis.table.iter().chain(&basis.publisher).chain(&basis.days);
+    let with_labels =
+        |counts| labels.clone().cloned().chain([counts]).collect::<Vec<_>>().join("; ");
+    Sentence { swedish: with_labels(swedish), english: with_labels(english) }
+}
+
 fn text(sentence: &Sentence, language: Language) -> &str {
     if language == Language::Swedish { &sentence.swedish } else { &sentence.english }
 }
@@ -187,7 +190,8 @@ fn dataset_facts(index: &Index, dataset: EntityId) -> Result<Vec<Fact>, IndexErr
     let summary = index.dataset(&DatasetName::Id(dataset))?.summary;
     let title = Text::in_languages(&summary.title, &["sv", "en"]).unwrap_or_default().to_owned();
     let lister = index.entry_listing(&summary.agency, dataset)?.listed_by;
-    let publisher = lister.as_ref().and(summary.publisher.into_iter().next());
+    // Only a listed dataset has another publisher than the agency that signed it.
+    let publisher = if lister.is_some() { summary.publisher.into_iter().next() } else { None };
 
     let mut facts = vec![
         ("title", words("Datamängd", "Dataset"), title),

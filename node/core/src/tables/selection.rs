@@ -10,7 +10,7 @@ use dela_protocol::id::{EntityId, FileId};
 use dela_tables::{Warning, WarningCode};
 
 use super::{CitedTable, TableError, Tables};
-use crate::basis::messages::{listed, sentence};
+use crate::basis::messages::{list_names, sentence};
 use crate::publish::storage::edition_files::SharedEdition;
 use crate::query::citation::Citation;
 use crate::query::file_groups::{FileGroups, MultiFileTable};
@@ -27,6 +27,13 @@ pub struct Wanted {
     pub citation: Option<Citation>,
     /// The index of a table in the file.
     pub index: Option<usize>,
+}
+
+impl Wanted {
+    /// Returns whether it names a table of a file other than the first.
+    pub(super) fn names_later_sheet(&self) -> bool {
+        self.index.is_some_and(|index| index > 0)
+    }
 }
 
 /// The rows that answer a request.
@@ -88,16 +95,16 @@ impl Notices {
         shared: &SharedEdition,
         wanted: &Wanted,
     ) -> Self {
+        let is_default_file = wanted.name.is_none() && wanted.edition.is_none();
+        let is_pinned = wanted.edition.is_some() || wanted.citation.is_some();
+
         let mut notices = Self::default();
-        if wanted.name.is_none() && wanted.edition.is_none() {
-            notices.files = about_file(groups, &shared.name);
-        } else if wanted.edition.is_none()
-            && wanted.citation.is_none()
-            && wanted.name == Some(groups.address_of(&shared.name))
-        {
+        if is_default_file {
+            notices.files = other_files_warning(groups, &shared.name);
+        } else if !is_pinned && wanted.name == Some(groups.address_of(&shared.name)) {
             // An address promises the whole table, which undecided files may belong to.
-            let about = about_file(groups, &shared.name);
-            notices.files = about.filter(|warning| warning.is(WarningCode::OneOfSeveral));
+            let warning = other_files_warning(groups, &shared.name);
+            notices.files = warning.filter(|warning| warning.is(WarningCode::OneOfSeveral));
         }
 
         notices.part_of = groups.larger_table(&shared.name).map(|table| WholeTable {
@@ -106,7 +113,7 @@ impl Notices {
             address: table.address,
         });
         if wanted.index.is_none() {
-            notices.sheets = about_sheets(groups, shared);
+            notices.sheets = other_sheets_warning(groups, shared);
         }
         notices
     }
@@ -130,24 +137,11 @@ impl Tables {
         };
 
         self.ensure_served(view)?;
-        let notices = Notices { files: about_table(&groups, &table, wanted), ..Notices::default() };
+        let notices =
+            Notices { files: table_files_warning(&groups, &table, wanted), ..Notices::default() };
         let name = table.address.clone();
 
-        // A link that was fixed while the table had one file has the edition of that file.
-        let pinned = table.files.iter().find(|file| has_edition(&groups, file, wanted.edition));
-        let index = wanted.index.unwrap_or_default();
-        let target = if let Some(file) = pinned.map(String::as_str).or(table.lone_file()) {
-            let shared = self.edition_in(view, Some(file), wanted.edition.as_ref())?;
-            Target::File(Box::new(shared), index)
-        } else if index > 0 {
-            return Err(TableError::NoSheets(table.name));
-        } else if let Some(edition) = wanted.edition.filter(|edition| *edition != table.edition) {
-            let earlier = groups.state_with_edition(&table, edition);
-            Target::MultiFile(Box::new(earlier.ok_or(TableError::NoEdition)?))
-        } else {
-            Target::MultiFile(Box::new(table))
-        };
-
+        let target = self.target_in_table(view, &groups, table, wanted)?;
         let cited_file = match &target {
             Target::File(shared, _) => Some(self.cite_file(&groups, shared)?),
             Target::MultiFile(_) => None,
@@ -161,6 +155,33 @@ impl Tables {
             citation: None,
             cited_file,
         })
+    }
+
+    /// Returns the rows of a multi-file table that a request means: one file, or a state of all.
+    fn target_in_table(
+        &self,
+        view: &DatasetView,
+        groups: &FileGroups<'_>,
+        table: MultiFileTable,
+        wanted: &Wanted,
+    ) -> Result<Target, TableError> {
+        // A link that was fixed while the table had one file has the edition of that file.
+        let pinned_file = table.files.iter().find(|file| has_edition(groups, file, wanted.edition));
+        if let Some(file) = pinned_file.map(String::as_str).or(table.lone_file()) {
+            let shared = self.edition_in(view, Some(file), wanted.edition.as_ref())?;
+            return Ok(Target::File(Box::new(shared), wanted.index.unwrap_or_default()));
+        }
+        if wanted.names_later_sheet() {
+            return Err(TableError::NoSheets(table.name));
+        }
+
+        let state = match wanted.edition {
+            Some(edition) if edition != table.edition => {
+                groups.state_with_edition(&table, edition).ok_or(TableError::NoEdition)?
+            }
+            _ => table,
+        };
+        Ok(Target::MultiFile(Box::new(state)))
     }
 
     /// Like [`Self::select`], for interfaces in which a table is always one file.
@@ -217,7 +238,7 @@ impl Tables {
 /// Returns the name by which links stay on the rows of a selected file.
 fn link_name(groups: &FileGroups<'_>, file: &str, wanted: &Wanted) -> String {
     // A multi-file table has no sheets, and the reader of one undecided file has chosen it.
-    let is_sheet = wanted.index.is_some_and(|index| index > 0);
+    let is_sheet = wanted.names_later_sheet();
     let is_chosen = wanted.name.as_deref() == Some(file)
         && !groups.grouping().is_decided(file)
         && !groups.like(&[file]).is_empty();
@@ -234,7 +255,7 @@ fn multi_file_table(groups: &FileGroups<'_>, wanted: &Wanted) -> Option<MultiFil
     match (&wanted.name, wanted.edition) {
         (Some(name), _) => groups.find_table(name),
         (None, Some(edition)) => groups.tables().find(|table| table.edition == edition),
-        (None, None) if wanted.index.is_some_and(|index| index > 0) => None,
+        (None, None) if wanted.names_later_sheet() => None,
         (None, None) => groups.tables().next(),
     }
 }
@@ -246,81 +267,90 @@ const fn warning_code(is_settled: bool) -> WarningCode {
 
 /// Returns a warning if a result from this file leaves out similar files or other parts of its
 /// table.
-fn about_file(groups: &FileGroups<'_>, name: &str) -> Option<Warning> {
+fn other_files_warning(groups: &FileGroups<'_>, name: &str) -> Option<Warning> {
     let table = groups.table_of(name).filter(|table| table.files.len() > 1);
-    let parts = table.iter().flat_map(|table| &table.files).map(String::as_str);
-    let like = groups.like(&[name]);
-    let others = listed(like.iter().copied().chain(parts).filter(|other| *other != name))?;
+    let table_parts = table.iter().flat_map(|table| &table.files).map(String::as_str);
+    let similar_files = groups.like(&[name]);
+    let left_out = list_names(
+        similar_files.iter().copied().chain(table_parts).filter(|other| *other != name),
+    )?;
 
     let is_separate = table.is_none() && !groups.undecided().contains(&name);
     let message = sentence(
-        format!("Resultatet gäller bara {name}. Liknande filer är inte med: {}.", others.swedish),
+        format!("Resultatet gäller bara {name}. Liknande filer är inte med: {}.", left_out.swedish),
         format!(
             "The result is only from {name}. Similar files are not included: {}.",
-            others.english
+            left_out.english
         ),
     );
     Some(Warning::from_code(warning_code(is_separate), message))
 }
 
-pub(super) fn about_table(
+pub(super) fn table_files_warning(
     groups: &FileGroups<'_>,
     table: &MultiFileTable,
     wanted: &Wanted,
 ) -> Option<Warning> {
     if !table.is_stated() {
-        let stated = groups.table_of(table.files.first()?);
-        if table.lone_file().is_some() || stated.is_some_and(|stated| stated.files == table.files) {
-            return None;
-        }
-        let message = sentence(
-            "Utgivaren har inte angett att filerna är delar av en tabell. Om de är versioner av samma \
-             register räknas rader flera gånger.",
-            "The publisher has not stated that these files are parts of one table. If they are \
-             versions of one register, rows count several times.",
-        );
-        return Some(Warning::from_code(WarningCode::FilesUnconfirmed, message));
+        return unconfirmed_parts_warning(groups, table);
     }
 
     // A month that was uploaded without joining the table concerns a reader who named it too.
     let is_named = wanted.name.is_some() || wanted.edition.is_some();
     let is_decided = |file: &&str| groups.grouping().is_decided(file);
-    let mut like = groups.like(&table.files);
-    like.retain(|file| !(is_named && is_decided(file)));
-    let others = listed(&like)?;
+    let mut similar_files = groups.like(&table.files);
+    similar_files.retain(|file| !(is_named && is_decided(file)));
+    let left_out = list_names(&similar_files)?;
 
     let name = &table.name;
     let message = sentence(
         format!(
             "Resultatet gäller tabellen {name}. Liknande filer är inte med: {}.",
-            others.swedish
+            left_out.swedish
         ),
         format!(
             "The result is from the table {name}. Similar files are not included: {}.",
-            others.english
+            left_out.english
         ),
     );
-    let is_settled = is_named || like.iter().all(is_decided);
+    let is_settled = is_named || similar_files.iter().all(is_decided);
     Some(Warning::from_code(warning_code(is_settled), message))
 }
 
-fn about_sheets(groups: &FileGroups<'_>, shared: &SharedEdition) -> Option<Warning> {
+/// Returns a warning about files that only a request has joined, unless the publisher has too.
+fn unconfirmed_parts_warning(groups: &FileGroups<'_>, table: &MultiFileTable) -> Option<Warning> {
+    let stated_table = groups.table_of(table.files.first()?);
+    let has_stated_files = stated_table.is_some_and(|stated| stated.files == table.files);
+    if table.lone_file().is_some() || has_stated_files {
+        return None;
+    }
+
+    let message = sentence(
+        "Utgivaren har inte angett att filerna är delar av en tabell. Om de är versioner av samma \
+         register räknas rader flera gånger.",
+        "The publisher has not stated that these files are parts of one table. If they are \
+         versions of one register, rows count several times.",
+    );
+    Some(Warning::from_code(WarningCode::FilesUnconfirmed, message))
+}
+
+fn other_sheets_warning(groups: &FileGroups<'_>, shared: &SharedEdition) -> Option<Warning> {
     let tables = &shared.edition.tables;
-    let label = |index: usize| match tables[index].title.as_str() {
+    let title_or_number = |index: usize| match tables[index].title.as_str() {
         "" => (index + 1).to_string(),
         title => title.to_owned(),
     };
-    let others = listed(like_sheets(tables).into_iter().map(label))?;
+    let similar_sheets = list_names(like_sheets(tables).into_iter().map(title_or_number))?;
 
     let name = &shared.name;
     let message = sentence(
         format!(
             "Resultatet gäller bara den första tabellen i {name}. Filen har liknande, som {}.",
-            others.swedish
+            similar_sheets.swedish
         ),
         format!(
             "The result is only from the first table of {name}. It has similar ones, such as {}.",
-            others.english
+            similar_sheets.english
         ),
     );
     Some(Warning::from_code(warning_code(groups.grouping().is_separate(name)), message))

@@ -3,7 +3,9 @@
 //! Invariant: a query reads only tables that were opened as for any other request.
 
 use dela_os::subprocess::{Limits, descriptors};
-use dela_protocol::api::{CombinedEdition, DataOrigin, PublisherBasis, SqlQuery, SqlSource};
+use dela_protocol::api::{
+    CombinedEdition, DataOrigin, PublisherBasis, SqlQuery, SqlSource, SqlTable,
+};
 use dela_protocol::dcat::Text;
 use dela_protocol::id::FileId;
 use dela_tables::basis::Tally;
@@ -13,6 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{OpenTable, Origin, Tables};
 use crate::basis::Basis;
+use crate::publish::storage::edition_files::SharedEdition;
 use crate::query::{DatasetName, IndexError};
 use crate::sandbox::SqlFailure;
 
@@ -74,15 +77,29 @@ impl SqlOrigin {
     }
 }
 
+/// Returns a query in which each dataset is named with the file and the edition that it has now.
+fn pin_editions(query: &SqlQuery, tables: &[(String, OpenTable)]) -> SqlQuery {
+    let mut pinned_query = query.clone();
+    for (name, table) in tables {
+        if let Some(pinned) = pinned_query.tables.get_mut(name)
+            && let Some((file, edition)) = table.file_and_edition()
+        {
+            pinned.file = Some(file.to_owned());
+            pinned.edition = Some(edition.to_string());
+        }
+    }
+    pinned_query
+}
+
 /// Returns a query in which each table is named by its citation.
 fn cite_tables(query: &SqlQuery, tables: &[(String, OpenTable)]) -> Option<SqlQuery> {
     let mut cited_query = query.clone();
     for (name, table) in tables {
         let (dataset, cited) = table.cite([("sql", query.sql.to_lowercase().as_str())])?;
-        let named = cited_query.tables.get_mut(name)?;
-        named.dataset = Some(dataset.to_string());
-        named.file = Some(cited.address);
-        named.edition = Some(cited.citation.to_string());
+        let sql_table = cited_query.tables.get_mut(name)?;
+        sql_table.dataset = Some(dataset.to_string());
+        sql_table.file = Some(cited.address);
+        sql_table.edition = Some(cited.citation.to_string());
     }
     Some(cited_query)
 }
@@ -102,81 +119,88 @@ impl SqlSettings {
 
     /// Refuses a query before any of its tables is opened.
     pub fn admit(&self, query: &SqlQuery) -> Result<(), SqlFailure> {
-        let refuse = |message: [&str; 2], hint| Err(SqlError::new(message, hint).into());
         self.check_available()?;
-
-        if query.sql.len() > SQL_BYTES_MAX || query.tables.len() > TABLES_MAX {
-            let size = SQL_BYTES_MAX >> 10;
-            return refuse(
-                [
-                    &format!("En fråga får ha högst {size} KiB text och {TABLES_MAX} tabeller."),
-                    &format!("a query can have at most {size} KiB of text and {TABLES_MAX} tables"),
-                ],
-                ["Dela upp den.", "split it into several"],
-            );
-        }
-
+        require_within_limits(query)?;
         for (name, table) in &query.tables {
-            let is_valid_name = (1..=NAME_BYTES_MAX).contains(&name.len())
-                && name.chars().all(|letter| letter.is_alphanumeric() || letter == '_');
-            if !is_valid_name {
-                return refuse(
-                    [
-                        &format!("”{name:.64}” kan inte vara namn på en tabell."),
-                        &format!("“{name:.64}” cannot be the name of a table"),
-                    ],
-                    [
-                        "Använd ett kort namn av bokstäver, siffror och _.",
-                        "use a short name of letters, digits and _",
-                    ],
-                );
-            }
-
-            let has_one_source = match (&table.dataset, &table.specification) {
-                (Some(_), None) => table.version.is_none(),
-                (None, Some(_)) => {
-                    table.file.is_none() && table.table.is_none() && table.edition.is_none()
-                }
-                _ => false,
-            };
-            if !has_one_source {
-                return refuse(
-                    [
-                        &format!(
-                            "Tabellen ”{name}” ska vara en datamängd eller en gemensam tabell."
-                        ),
-                        &format!("the table “{name}” must be either a dataset or a specification"),
-                    ],
-                    [
-                        "Lägg till den på nytt.",
-                        "give dataset, and optionally file, table and edition; or specification, and optionally version",
-                    ],
-                );
-            }
+            require_valid_name(name)?;
+            require_one_source(name, table)?;
         }
         Ok(())
     }
 }
 
+fn require_within_limits(query: &SqlQuery) -> Result<(), SqlError> {
+    if query.sql.len() <= SQL_BYTES_MAX && query.tables.len() <= TABLES_MAX {
+        return Ok(());
+    }
+    let size = SQL_BYTES_MAX >> 10;
+    Err(SqlError::new(
+        [
+            &format!("En fråga får ha högst {size} KiB text och {TABLES_MAX} tabeller."),
+            &format!("a query can have at most {size} KiB of text and {TABLES_MAX} tables"),
+        ],
+        ["Dela upp den.", "split it into several"],
+    ))
+}
+
+fn require_valid_name(name: &str) -> Result<(), SqlError> {
+    let is_valid = (1..=NAME_BYTES_MAX).contains(&name.len())
+        && name.chars().all(|letter| letter.is_alphanumeric() || letter == '_');
+    if is_valid {
+        return Ok(());
+    }
+    Err(SqlError::new(
+        [
+            &format!("”{name:.64}” kan inte vara namn på en tabell."),
+            &format!("“{name:.64}” cannot be the name of a table"),
+        ],
+        [
+            "Använd ett kort namn av bokstäver, siffror och _.",
+            "use a short name of letters, digits and _",
+        ],
+    ))
+}
+
+fn require_one_source(name: &str, table: &SqlTable) -> Result<(), SqlError> {
+    let has_one_source = match (&table.dataset, &table.specification) {
+        (Some(_), None) => table.version.is_none(),
+        (None, Some(_)) => table.file.is_none() && table.table.is_none() && table.edition.is_none(),
+        _ => false,
+    };
+    if has_one_source {
+        return Ok(());
+    }
+    Err(SqlError::new(
+        [
+            &format!("Tabellen ”{name}” ska vara en datamängd eller en gemensam tabell."),
+            &format!("the table “{name}” must be either a dataset or a specification"),
+        ],
+        [
+            "Lägg till den på nytt.",
+            "give dataset, and optionally file, table and edition; or specification, and optionally version",
+        ],
+    ))
+}
+
 /// Returns the basis of a query's result, with all its warnings. It reads the disk.
 pub fn basis(tables: &[(String, OpenTable)], report: &Report) -> Result<Basis, QueryError> {
-    let mut all = Basis { warnings: reported(report, None), ..Basis::default() };
+    let mut query_basis = Basis { warnings: worker_warnings(report, None), ..Basis::default() };
     for (index, (name, table)) in tables.iter().enumerate() {
-        let mut own = basis_of_table(table, index, report)?;
-        for publisher in &mut own.publishers {
+        let mut table_basis = basis_of_table(table, index, report)?;
+        for publisher in &mut table_basis.publishers {
             publisher.table = Some(name.clone());
         }
-        all.publishers.append(&mut own.publishers);
+        query_basis.publishers.append(&mut table_basis.publishers);
 
         let prefix = if tables.len() > 1 { format!("{name}: ") } else { String::new() };
-        add_new(&mut all.warnings, own.warnings, &prefix);
-        add_new(&mut all.notes, own.notes, &prefix);
+        add_new_with_prefix(&mut query_basis.warnings, table_basis.warnings, &prefix);
+        add_new_with_prefix(&mut query_basis.notes, table_basis.notes, &prefix);
     }
-    Ok(all.set_notes_apart())
+    Ok(query_basis.set_notes_apart())
 }
 
 /// Returns the worker's warnings about one of the tables, or else about the whole query.
-fn reported(report: &Report, table: Option<usize>) -> Vec<Warning> {
+fn worker_warnings(report: &Report, table: Option<usize>) -> Vec<Warning> {
     let warnings = report.warnings.iter().filter(|(subject, _)| *subject == table);
     warnings.map(|(_, warning)| warning.clone()).collect()
 }
@@ -185,30 +209,31 @@ fn basis_of_table(table: &OpenTable, index: usize, report: &Report) -> Result<Ba
     let tallies = report.tallies.iter().filter(|(table_index, _)| *table_index == index);
     let tallies: Vec<&Tally> = tallies.map(|(_, tally)| tally).collect();
 
-    let mut basis = Basis { warnings: reported(report, Some(index)), ..Basis::default() };
+    let mut basis = Basis { warnings: worker_warnings(report, Some(index)), ..Basis::default() };
     for tally in &tallies {
         let tally_basis = table.basis_of((*tally).clone())?;
         basis.warnings.extend(tally_basis.warnings);
         basis.notes.extend(tally_basis.notes);
-        keep_widest(&mut basis.publishers, tally_basis.publishers);
+        keep_use_with_most_rows(&mut basis.publishers, tally_basis.publishers);
     }
     basis.warnings.extend(table.notices().to_vec());
 
-    let used = report.columns.iter().filter(|(table_index, _)| *table_index == index);
+    let used_columns = report.columns.iter().filter(|(table_index, _)| *table_index == index);
     let is_list = tallies.iter().all(|tally| !tally.has_totals && !tally.has_averages);
-    let is_added = tallies.iter().any(|tally| tally.summed.is_some() || tally.has_averages);
-    let mut about_table = table.file.warnings_about(used.map(|(_, key)| key.as_str()), is_list)?;
+    let adds_values = tallies.iter().any(|tally| tally.summed.is_some() || tally.has_averages);
+    let mut table_warnings =
+        table.file.warnings_about(used_columns.map(|(_, key)| key.as_str()), is_list)?;
     // A sum has a warning of its own, if it includes that row.
-    about_table.retain(|warning| !(is_added && warning.is(WarningCode::TotalRow)));
+    table_warnings.retain(|warning| !(adds_values && warning.is(WarningCode::TotalRow)));
     // The query itself reports the odd cells in its rows, as `odd-cells-null`.
-    about_table.retain(|warning| !warning.is(WarningCode::OddCells));
-    basis.warnings.extend(about_table);
+    table_warnings.retain(|warning| !warning.is(WarningCode::OddCells));
+    basis.warnings.extend(table_warnings);
     Ok(basis)
 }
 
 /// Keeps for each publisher the use that has most rows. The uses of one table overlap, so their sum
 /// would count rows twice.
-fn keep_widest(known: &mut Vec<PublisherBasis>, more: Vec<PublisherBasis>) {
+fn keep_use_with_most_rows(known: &mut Vec<PublisherBasis>, more: Vec<PublisherBasis>) {
     for new in more {
         match known.iter_mut().find(|old| old.publisher == new.publisher) {
             Some(old) if old.used < new.used => *old = new,
@@ -218,7 +243,7 @@ fn keep_widest(known: &mut Vec<PublisherBasis>, more: Vec<PublisherBasis>) {
     }
 }
 
-fn add_new(known: &mut Vec<Warning>, more: Vec<Warning>, prefix: &str) {
+fn add_new_with_prefix(known: &mut Vec<Warning>, more: Vec<Warning>, prefix: &str) {
     for mut warning in more {
         warning.message.swedish.insert_str(0, prefix);
         warning.message.english.insert_str(0, prefix);
@@ -259,16 +284,7 @@ impl Tables {
             .collect::<Result<_, _>>()?;
         let table_versions = tables.iter().map(|(_, table)| table.version()).collect();
 
-        let mut pinned_query = query.clone();
-        for (name, table) in tables {
-            if let Some(pinned) = pinned_query.tables.get_mut(name)
-                && let Some((file, edition)) = table.file_and_edition()
-            {
-                pinned.file = Some(file.to_owned());
-                pinned.edition = Some(edition.to_string());
-            }
-        }
-
+        let pinned_query = pin_editions(&query, tables);
         let cited_query = cite_tables(&query, tables);
         Ok(OpenTable::of_sql(
             SqlOrigin { query, sources, basis, table_versions, pinned_query, cited_query },
@@ -296,35 +312,46 @@ impl Tables {
                 source.rows = merged.sources_view();
             }
             Origin::Edition(shared, index) => {
-                let summary = self.index.dataset(&DatasetName::Id(shared.dataset()))?.summary;
-                let mut origin = DataOrigin::new(
-                    summary.publisher_name(),
-                    &summary.agency_name,
-                    summary.agency,
-                    summary.id,
-                );
-                origin.listed = self.index.marks(&summary.agency)?.is_listed(&summary.id);
-
-                let mut edition = CombinedEdition::new(
-                    origin,
-                    &shared.name,
-                    shared.edition.file,
-                    shared.edition.issued_at,
-                );
-                edition.table = *index as u64;
-                edition.rows = table.rows() as u64;
-                edition.licences.clone_from(&summary.licences);
-
-                Text::in_languages(&summary.title, &["sv", "en"])
-                    .unwrap_or(&summary.iri)
-                    .clone_into(&mut source.title);
-                source.rows.partial = table.is_partial();
-                source.rows.version = shared.edition.file.to_string();
-                source.rows.editions = vec![edition];
-                source.rows.licences = summary.licences;
+                self.describe_edition(&mut source, table, shared, *index)?;
             }
             Origin::Sql(_) => {}
         }
         Ok(source)
+    }
+
+    /// Fills in the title and the rows of a source that is the table `index` of one edition.
+    fn describe_edition(
+        &self,
+        source: &mut SqlSource,
+        table: &OpenTable,
+        shared: &SharedEdition,
+        index: usize,
+    ) -> Result<(), IndexError> {
+        let summary = self.index.dataset(&DatasetName::Id(shared.dataset()))?.summary;
+        let mut origin = DataOrigin::new(
+            summary.publisher_name(),
+            &summary.agency_name,
+            summary.agency,
+            summary.id,
+        );
+        origin.listed = self.index.marks(&summary.agency)?.is_listed(&summary.id);
+
+        let mut edition = CombinedEdition::new(
+            origin,
+            &shared.name,
+            shared.edition.file,
+            shared.edition.issued_at,
+        );
+        edition.table = index as u64;
+        edition.rows = table.rows() as u64;
+        edition.licences.clone_from(&summary.licences);
+
+        let title = Text::in_languages(&summary.title, &["sv", "en"]).unwrap_or(&summary.iri);
+        title.clone_into(&mut source.title);
+        source.rows.partial = table.is_partial();
+        source.rows.version = shared.edition.file.to_string();
+        source.rows.editions = vec![edition];
+        source.rows.licences = summary.licences;
+        Ok(())
     }
 }

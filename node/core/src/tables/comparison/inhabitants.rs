@@ -5,15 +5,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use dela_catalogue::organisation::{Area, Level};
+use dela_catalogue::organisation::{Area, Level, Organisation};
 use dela_tables::basis::DayRange;
 use dela_tables::specification::columns::PUBLISHER;
 use dela_tables::{
     BETWEEN, Comparison, Filter, GroupBy, Query, QueryError, Request, Warning, WarningCode,
 };
 
-use super::{ComparedAs, Figures, Method, refused};
-use crate::basis::messages::{naming, sentence};
+use super::{ComparedAs, Figure, Figures, Method, refused};
+use crate::basis::messages::{sentence, warning_naming};
 use crate::combined::CombinedTable;
 use crate::tables::population::Population;
 
@@ -40,12 +40,14 @@ fn row_codes(source: &CombinedTable) -> Result<RowCodes, QueryError> {
     while let Some(batch) = cursor.next_batch()? {
         let [names, cells] = batch.table().columns() else { break };
         for row in 0..batch.table().rows() {
-            let area = Area::of_label(cells.value(row))
-                .filter(|area| area.level == Level::Municipality && area.code.is_some());
-            codes
-                .entry(names.value(row).to_owned())
-                .or_default()
-                .extend(area.map(|area| (cells.value(row).to_owned(), area)));
+            let cell = cells.value(row);
+            let publisher_codes = codes.entry(names.value(row).to_owned()).or_default();
+            if let Some(area) = Area::of_label(cell)
+                && area.level == Level::Municipality
+                && area.code.is_some()
+            {
+                publisher_codes.insert(cell.to_owned(), area);
+            }
         }
     }
     Ok(codes)
@@ -79,43 +81,56 @@ impl Figures {
         };
 
         let organisations = source.organisations();
-        let public = organisations
-            .iter()
-            .map(|(name, publisher)| (*name, *publisher))
-            .filter(|(_, publisher)| !publisher.is_other_body);
-        let mut areas: BTreeMap<_, _> = public
-            .clone()
-            .filter_map(|(name, publisher)| {
-                Some((name, publisher.area.clone().or_else(|| Area::of_label(name))?))
-            })
-            .collect();
+        let mut areas = areas_by_name(&organisations);
         let mut population = read_population(&areas)?;
 
         // A municipality that was not found by its name is looked up by the code in its rows.
-        let unknown = public.filter(|(name, publisher)| {
-            publisher.is_municipality()
-                && publisher.municipal_code().is_none()
-                && !population.inhabitants.contains_key(*name)
-        });
-        let by_code: Vec<_> = unknown
-            .filter_map(|(name, _)| Some((name, only_area(&codes, name)?.clone())))
-            .collect();
+        let by_code = areas_by_row_code(&organisations, &codes, &population);
         if !by_code.is_empty() {
             areas.extend(by_code);
             population = read_population(&areas)?;
         }
+
         if method.compared_as == ComparedAs::PerInhabitant {
             let foreign = foreign_cells(&codes, &areas, &population);
             self = self.without_foreign_rows(source, request, &foreign)?;
-            for figure in &mut self.all {
-                let inhabitants = population.inhabitants.get(&figure.publisher);
-                figure.value = figure.value.zip(inhabitants).map(|(total, count)| total / count);
-            }
+            self.divide_by_inhabitants(&population);
             if let (Some(rows_year), Some(population_year)) = (year, population.year) {
-                self.warn(about_years(rows_year, population_year));
+                self.add_warnings(distant_year_warning(rows_year, population_year));
             }
         }
         Ok(Self { population, ..self })
+    }
+
+    fn divide_by_inhabitants(&mut self, population: &Population) {
+        for figure in &mut self.all {
+            figure.value = match (figure.value, population.inhabitants.get(&figure.publisher)) {
+                (Some(total), Some(inhabitants)) => Some(total / inhabitants),
+                _ => None,
+            };
+        }
+    }
+
+    /// Replaces each figure with the publisher's in `replacements`. Returns a label for each publisher
+    /// that loses rows, with their number.
+    fn replace_figures(&mut self, mut replacements: Vec<Figure>) -> BTreeSet<String> {
+        let mut losses = BTreeSet::new();
+        for figure in &mut self.all {
+            let rows_before = figure.rows;
+            let position =
+                replacements.iter().position(|other| other.publisher == figure.publisher);
+            if let Some(index) = position {
+                *figure = replacements.swap_remove(index);
+            } else {
+                figure.value = None;
+                figure.rows = 0;
+            }
+            if figure.rows < rows_before {
+                let left_out = rows_before - figure.rows;
+                losses.insert(format!("{:.60} ({left_out})", figure.publisher));
+            }
+        }
+        losses
     }
 
     fn without_foreign_rows(
@@ -130,49 +145,79 @@ impl Figures {
             return Ok(self);
         }
 
-        let mut rows = source.table.matching_rows(&Query::default())?;
-        for (index, (publisher, cells)) in foreign.iter().enumerate().take(SEPARATED_MAX + 1) {
-            let one_of = |column: &str, values: &[&str]| Filter {
-                column: column.to_owned(),
-                comparison: Comparison::In,
-                // With a separator, a comma in a name is not taken for one.
-                value: [values, &values[..1]].concat().join(&BETWEEN.to_string()),
-            };
-            let filters = if index < SEPARATED_MAX {
-                vec![one_of(PUBLISHER, &[publisher]), one_of(column, cells)]
-            } else {
-                // The publishers beyond the limit lose all their rows, in one pass.
-                let remaining: Vec<_> = foreign.keys().copied().skip(index).collect();
-                vec![one_of(PUBLISHER, &remaining)]
-            };
-            rows.subtract(&source.table.matching_rows(&Query { filters, ..Query::default() })?);
+        let mut own_rows = source.table.matching_rows(&Query::default())?;
+        for query in foreign_row_queries(column, foreign) {
+            own_rows.subtract(&source.table.matching_rows(&query)?);
         }
+        request.within = Some((vec![PUBLISHER.to_owned()], own_rows));
 
-        request.within = Some((vec![PUBLISHER.to_owned()], rows));
-        let mut own = Self::totals(source, &request)?;
-        let mut affected = BTreeSet::new();
-        for figure in &mut self.all {
-            let rows_before = figure.rows;
-            let position = own.all.iter().position(|other| other.publisher == figure.publisher);
-            if let Some(index) = position {
-                *figure = own.all.swap_remove(index);
-            } else {
-                figure.value = None;
-                figure.rows = 0;
-            }
-            if figure.rows < rows_before {
-                let left_out = rows_before - figure.rows;
-                affected.insert(format!("{:.60} ({left_out})", figure.publisher));
-            }
-        }
-
-        self.basis = own.basis;
-        self.warn(naming(WarningCode::OtherMunicipalities, affected, (
+        let own_totals = Self::totals(source, &request)?;
+        let affected = self.replace_figures(own_totals.all);
+        self.basis = own_totals.basis;
+        self.add_warnings(warning_naming(WarningCode::OtherMunicipalities, affected, (
             "Rader som kan gälla en annan kommun enligt sin kommunkod delas inte med utgivarens folkmängd. Utelämnade rader: {}.",
             "Rows whose code may be another municipality's are not divided by the publisher's inhabitants. Rows left out: {}.",
         )));
         Ok(self)
     }
+}
+
+/// Returns the area of each publisher that may be a municipality or a region: its stated one, or else
+/// the one that its name suggests.
+fn areas_by_name<'a>(organisations: &BTreeMap<&'a str, &Organisation>) -> BTreeMap<&'a str, Area> {
+    let mut areas = BTreeMap::new();
+    for (&name, organisation) in organisations {
+        if !organisation.is_other_body
+            && let Some(area) = organisation.area.clone().or_else(|| Area::of_label(name))
+        {
+            areas.insert(name, area);
+        }
+    }
+    areas
+}
+
+/// Returns the area in the rows of each municipality that has no stated code, and no inhabitants yet.
+fn areas_by_row_code<'a>(
+    organisations: &BTreeMap<&'a str, &Organisation>,
+    codes: &RowCodes,
+    population: &Population,
+) -> Vec<(&'a str, Area)> {
+    let mut areas = Vec::new();
+    for (&name, organisation) in organisations {
+        let is_municipality = !organisation.is_other_body && organisation.is_municipality();
+        let is_unidentified =
+            organisation.municipal_code().is_none() && !population.inhabitants.contains_key(name);
+        if is_municipality
+            && is_unidentified
+            && let Some(area) = only_area(codes, name)
+        {
+            areas.push((name, area.clone()));
+        }
+    }
+    areas
+}
+
+/// Returns the queries for the rows in which publishers have their `foreign` cells in `column`.
+fn foreign_row_queries(column: &str, foreign: &BTreeMap<&str, Vec<&str>>) -> Vec<Query> {
+    let query = |filters| Query { filters, ..Query::default() };
+    let mut queries = Vec::new();
+    for (publisher, cells) in foreign.iter().take(SEPARATED_MAX) {
+        queries.push(query(vec![one_of(PUBLISHER, &[publisher]), one_of(column, cells)]));
+    }
+
+    // The publishers beyond the limit lose all their rows, in one pass.
+    let remaining: Vec<_> = foreign.keys().copied().skip(SEPARATED_MAX).collect();
+    if !remaining.is_empty() {
+        queries.push(query(vec![one_of(PUBLISHER, &remaining)]));
+    }
+    queries
+}
+
+/// Returns a filter that admits `values`, of which there is at least one.
+fn one_of(column: &str, values: &[&str]) -> Filter {
+    // Repeating the first value ensures a separator, so that a comma in a name is not taken for one.
+    let value = [values, &values[..1]].concat().join(&BETWEEN.to_string());
+    Filter { column: column.to_owned(), comparison: Comparison::In, value }
 }
 
 /// Returns each municipality's codes that are not known to be its own, if they can be another's.
@@ -181,31 +226,33 @@ fn foreign_cells<'a>(
     areas: &BTreeMap<&str, Area>,
     population: &Population,
 ) -> BTreeMap<&'a str, Vec<&'a str>> {
-    let listed = |area: &Area| {
-        population.areas.iter().map(|(listed, _)| listed).find(|listed| listed.is(area))
-    };
-    let foreign = codes.iter().filter_map(|(publisher, cells)| {
-        let municipality = listed(areas.get(&**publisher)?)
-            .filter(|municipality| municipality.level == Level::Municipality)?;
+    let known_area =
+        |area: &Area| population.areas.iter().map(|(known, _)| known).find(|known| known.is(area));
+
+    let mut foreign = BTreeMap::new();
+    for (publisher, area_by_cell) in codes {
+        let Some(own_area) = areas.get(publisher.as_str()).and_then(known_area) else { continue };
         // One code that names no known place says nothing against the publisher's name.
-        if only_area(codes, publisher).is_some_and(|only| listed(only).is_none()) {
-            return None;
+        let has_one_unknown_code =
+            only_area(codes, publisher).is_some_and(|area| known_area(area).is_none());
+        if own_area.level != Level::Municipality || has_one_unknown_code {
+            continue;
         }
-        let others: Vec<&str> = cells
-            .iter()
-            .filter(|(_, area)| !area.is(municipality))
-            .map(|(cell, _)| &**cell)
-            .collect();
-        (!others.is_empty()).then_some((&**publisher, others))
-    });
-    foreign.collect()
+
+        let other_areas = area_by_cell.iter().filter(|(_, area)| !area.is(own_area));
+        let cells: Vec<&str> = other_areas.map(|(cell, _)| cell.as_str()).collect();
+        if !cells.is_empty() {
+            foreign.insert(publisher.as_str(), cells);
+        }
+    }
+    foreign
 }
 
-fn about_years(rows: i64, people: i64) -> Option<Warning> {
+fn distant_year_warning(rows_year: i64, population_year: i64) -> Option<Warning> {
     let message = sentence(
-        format!("Raderna gäller {rows}, men folkmängden gäller {people}."),
-        format!("The rows are from {rows}, but the population is that of {people}."),
+        format!("Raderna gäller {rows_year}, men folkmängden gäller {population_year}."),
+        format!("The rows are from {rows_year}, but the population is that of {population_year}."),
     );
-    (rows.abs_diff(people) > YEARS_APART_MAX)
+    (rows_year.abs_diff(population_year) > YEARS_APART_MAX)
         .then(|| Warning::from_code(WarningCode::PopulationDoubtful, message))
 }

@@ -10,7 +10,7 @@ use dela_tables::basis::DayRange;
 use dela_tables::specification::PopulationTable;
 use dela_tables::{Aggregate, Field, Function, GroupBy, Kind, QueryError, TableFile, plain_cell};
 
-use super::{several_rows, unclear};
+use super::{several_rows, unclear_table};
 
 /// The most values of a column. Sweden has 290 municipalities and 2,523 districts.
 const VALUES_MAX: usize = 5_000;
@@ -66,12 +66,14 @@ fn period_in(text: &str) -> Option<DayRange> {
 }
 
 /// Chooses the last of the texts that is not after `year`, or else the first.
-fn closest<'t>(texts: impl Iterator<Item = &'t str>, year: i64) -> Option<&'t str> {
+fn closest_period<'t>(texts: impl Iterator<Item = &'t str>, year: i64) -> Option<&'t str> {
     let dated = texts.filter_map(|text| Some((period_in(text)?, text)));
-    let rank = |period: &DayRange| {
-        if period.last_year() <= year { (true, period.last) } else { (false, -period.last) }
-    };
-    Some(dated.max_by_key(|(period, _)| rank(period))?.1)
+    // Any past period beats a future one. The latest past and the earliest future are the closest.
+    let (_, closest) = dated.max_by_key(|(period, _)| {
+        let is_past = period.last_year() <= year;
+        (is_past, if is_past { period.last } else { -period.last })
+    })?;
+    Some(closest)
 }
 
 fn is_label(field: &Field) -> bool {
@@ -82,21 +84,22 @@ fn is_label(field: &Field) -> bool {
 }
 
 /// Finds the column of inhabitants.
-fn count_column<'t>(table: &'t TableFile, time: Option<&str>, year: i64) -> Option<&'t str> {
+fn count_column<'t>(table: &'t TableFile, time_column: Option<&str>, year: i64) -> Option<&'t str> {
     let numbers = table.fields().iter().filter(|field| {
         field.column().kind() == Kind::Number && !field.is_percent() && !is_label(field)
     });
-    let mut keys: Vec<&str> = numbers
+    let mut candidates: Vec<&str> = numbers
         .map(Field::key)
-        .filter(|key| Some(*key) != time && !has_word(key, DERIVED))
+        .filter(|key| Some(*key) != time_column && !has_word(key, DERIVED))
         .collect();
-    if keys.iter().copied().any(names_inhabitants) {
-        keys.retain(|key| names_inhabitants(key));
+    if candidates.iter().copied().any(names_inhabitants) {
+        candidates.retain(|key| names_inhabitants(key));
     }
 
-    let best = closest(keys.iter().copied(), year).and_then(period_in);
-    keys.retain(|key| period_in(key) == best);
-    if keys.len() == 1 { keys.pop() } else { None }
+    // If the headings are periods, the closest one is meant.
+    let wanted_period = closest_period(candidates.iter().copied(), year).and_then(period_in);
+    candidates.retain(|key| period_in(key) == wanted_period);
+    if candidates.len() == 1 { candidates.pop() } else { None }
 }
 
 /// Returns whether ages such as `0-4 år` and `100+` include everybody exactly once.
@@ -137,6 +140,97 @@ fn are_all_parts(column: &str, values: &[String]) -> Option<bool> {
     }
 }
 
+fn is_time(field: &Field) -> bool {
+    field.is_time() || ["år", "ar", "year", "tid"].contains(&&*field.key().to_lowercase())
+}
+
+fn has_filter_on(chosen: &PopulationTable, column: &str) -> bool {
+    chosen.filters.keys().any(|name| name.to_lowercase().starts_with(&column.to_lowercase()))
+}
+
+/// Returns the filter that selects the chosen period, or else the one closest to `year`.
+fn period_filter(
+    table: &TableFile,
+    chosen: &PopulationTable,
+    time_column: &str,
+    year: i64,
+) -> Result<Option<(String, String)>, QueryError> {
+    let periods = table.values(time_column, VALUES_MAX)?;
+    let chosen_period = chosen.filters.get(time_column).map(String::as_str);
+    let period = chosen_period.or_else(|| closest_period(periods.iter().map(String::as_str), year));
+    Ok(period.map(|period| (time_column.to_owned(), period.to_owned())))
+}
+
+/// A column of labels, with its distinct values.
+struct LabelColumn<'t> {
+    key: &'t str,
+    values: Vec<String>,
+}
+
+fn label_columns<'t>(
+    table: &'t TableFile,
+    time_column: Option<&str>,
+) -> Result<Vec<LabelColumn<'t>>, QueryError> {
+    let fields =
+        table.fields().iter().filter(|field| is_label(field) && Some(field.key()) != time_column);
+    let mut labels = Vec::new();
+    for key in fields.take(LABELS_MAX).map(Field::key) {
+        labels.push(LabelColumn { key, values: table.values(key, VALUES_MAX)? });
+    }
+    Ok(labels)
+}
+
+/// Returns the column that names the most publishers' areas.
+fn place_column<'l, 't>(
+    labels: &'l [LabelColumn<'t>],
+    publishers: &BTreeMap<&str, Area>,
+) -> Option<&'l LabelColumn<'t>> {
+    let divides_population =
+        |label: &LabelColumn<'_>| are_all_parts(label.key, &label.values).is_some();
+    labels.iter().filter(|label| !divides_population(label)).max_by_key(|label| {
+        let areas: Vec<Area> =
+            label.values.iter().filter_map(|value| Area::of_label(value)).collect();
+        let named_publishers =
+            publishers.values().filter(|wanted| areas.iter().any(|area| area.is(wanted)));
+        let has_codes = label
+            .values
+            .iter()
+            .any(|value| value.starts_with(|first: char| first.is_ascii_digit()));
+        // A county and its seat may share a name, so the column with more values is the safer one.
+        (named_publishers.count(), label.values.len(), has_codes)
+    })
+}
+
+/// Returns whether a label stands for a whole population among its parts.
+fn names_total(label: &str) -> bool {
+    has_word(label, TOTALS) || (has_word(label, "män men") && has_word(label, "kvinnor women"))
+}
+
+fn no_count_column() -> QueryError {
+    unclear_table(
+        "Det framgår inte vilken kolumn som har folkmängden.",
+        "it is unclear which column of the population table has the inhabitants",
+    )
+}
+
+fn no_place_column() -> QueryError {
+    unclear_table(
+        "Befolkningstabellen har ingen kolumn med kommuner.",
+        "the population table has no column of municipalities",
+    )
+}
+
+fn incomplete_parts(column: &str) -> QueryError {
+    unclear_table(
+        &format!(
+            "Värdena för ”{column:.60}” i befolkningstabellen omfattar inte alla invånare en gång."
+        ),
+        &format!(
+            "the values of “{column:.60}” in the population table do not include every inhabitant once"
+        ),
+    )
+}
+
 impl Layout {
     pub(super) fn find(
         table: &TableFile,
@@ -144,105 +238,68 @@ impl Layout {
         publishers: &BTreeMap<&str, Area>,
         year: i64,
     ) -> Result<Self, QueryError> {
-        let is_time = |field: &&Field| {
-            field.is_time() || ["år", "ar", "year", "tid"].contains(&&*field.key().to_lowercase())
-        };
-        let time = table.fields().iter().find(is_time).map(Field::key);
+        let time_column = table.fields().iter().find(|field| is_time(field)).map(Field::key);
         let count = match &*chosen.column {
-            "" => count_column(table, time, year),
+            "" => count_column(table, time_column, year),
             name => table.field(name).map(Field::key),
         };
-        let count = count.ok_or_else(|| {
-            unclear(
-                "Det framgår inte vilken kolumn som har folkmängden.",
-                "it is unclear which column of the population table has the inhabitants",
-            )
-        })?;
+        let count = count.ok_or_else(no_count_column)?;
 
-        let periods = match time {
-            Some(key) => table.values(key, VALUES_MAX)?,
-            None => Vec::new(),
+        let period_filter = match time_column {
+            Some(column) => period_filter(table, chosen, column, year)?,
+            None => None,
         };
-        let stated = time.and_then(|key| chosen.filters.get(key)).map(String::as_str);
-        let period = stated.or_else(|| closest(periods.iter().map(String::as_str), year));
+        // Without a column of periods, the heading of the inhabitants may name one.
+        let period_text = period_filter.as_ref().map_or(count, |(_, period)| period);
+        let year = period_in(period_text).map(DayRange::last_year);
 
-        let label_fields =
-            table.fields().iter().filter(|field| is_label(field) && Some(field.key()) != time);
-        let mut labels = Vec::new();
-        for field in label_fields.take(LABELS_MAX) {
-            labels.push((field.key(), table.values(field.key(), VALUES_MAX)?));
-        }
-
-        // A county and its seat may share a name, so the column with more values is the safer one.
-        let places = labels.iter().filter(|(key, values)| are_all_parts(key, values).is_none());
-        let place = places.max_by_key(|(_, values)| {
-            let areas: Vec<Area> =
-                values.iter().filter_map(|value| Area::of_label(value)).collect();
-            let found =
-                publishers.values().filter(|wanted| areas.iter().any(|area| area.is(wanted)));
-            let has_codes =
-                values.iter().any(|value| value.starts_with(|first: char| first.is_ascii_digit()));
-            (found.count(), values.len(), has_codes)
-        });
-        let (place, places) = place.ok_or_else(|| {
-            unclear(
-                "Befolkningstabellen har ingen kolumn med kommuner.",
-                "the population table has no column of municipalities",
-            )
-        })?;
-
-        let period_filter = time.zip(period).map(|(key, value)| (key.to_owned(), value.to_owned()));
+        let labels = label_columns(table, time_column)?;
+        let place = place_column(&labels, publishers).ok_or_else(no_place_column)?;
         let mut layout = Self {
             count: count.to_owned(),
-            year: period_in(period.unwrap_or(count)).map(DayRange::last_year),
-            place: (*place).to_owned(),
+            year,
+            place: place.key.to_owned(),
             filters: chosen.filters.clone().into_iter().chain(period_filter).collect(),
             parts: 1,
         };
 
-        let is_stated = |key: &str| {
-            chosen.filters.keys().any(|name| name.to_lowercase().starts_with(&key.to_lowercase()))
-        };
+        // If each place has several rows, the other labels may divide its population.
         let selected_rows = table.matching_rows(&layout.request(table)?.query)?.count();
-        let is_divided = selected_rows >= 2 * places.len();
-        for (key, values) in labels.iter().filter(|(key, _)| key != place && !is_stated(key)) {
-            layout.settle(key, values, is_divided)?;
+        let is_divided = selected_rows >= 2 * place.values.len();
+        for label in &labels {
+            if label.key != place.key && !has_filter_on(chosen, label.key) {
+                layout.select_whole_population(label.key, &label.values, is_divided)?;
+            }
         }
         Ok(layout)
     }
 
     /// Selects the value of a column that stands for all inhabitants, or else adds up its values.
-    fn settle(
+    fn select_whole_population(
         &mut self,
         column: &str,
         values: &[String],
         is_divided: bool,
     ) -> Result<(), QueryError> {
-        let is_complete = are_all_parts(column, values);
-        let is_total = |value: &&String| {
-            has_word(value, TOTALS)
-                || has_word(value, "män men") && has_word(value, "kvinnor women")
-        };
-        let named: Vec<_> =
-            values.iter().filter(|value| names_inhabitants(value) || is_total(value)).collect();
+        let mut totals =
+            values.iter().filter(|value| names_inhabitants(value) || names_total(value));
+        let total = totals.next();
 
-        match (&named[..], is_complete) {
-            ([whole], None) if is_divided => {
-                self.filters.push((column.to_owned(), (*whole).clone()));
+        let Some(has_all_parts) = are_all_parts(column, values) else {
+            // Another kind of column may name what each row measures. It must have just one such value.
+            if let Some(total) = total
+                && is_divided
+                && totals.next().is_none()
+            {
+                self.filters.push((column.to_owned(), total.clone()));
             }
-            ([whole, ..], Some(_)) => self.filters.push((column.to_owned(), (*whole).clone())),
-            (_, Some(true)) => self.parts = self.parts.saturating_mul(values.len()),
-            (_, Some(false)) => {
-                return Err(unclear(
-                    &format!(
-                        "Värdena för ”{column:.60}” i befolkningstabellen omfattar inte alla invånare en gång."
-                    ),
-                    &format!(
-                        "the values of “{column:.60}” in the population table do not include every inhabitant once"
-                    ),
-                ));
-            }
-            (_, None) => {}
+            return Ok(());
+        };
+
+        match total {
+            Some(total) => self.filters.push((column.to_owned(), total.clone())),
+            None if has_all_parts => self.parts = self.parts.saturating_mul(values.len()),
+            None => return Err(incomplete_parts(column)),
         }
         Ok(())
     }
@@ -268,18 +325,24 @@ impl Layout {
         let batch = cursor.into_batch(BYTES_MAX)?.ok_or_else(several_rows)?;
         let [places, sums, counts] = batch.table().columns() else { return Err(several_rows()) };
 
-        let areas = (0..batch.table().rows()).filter_map(|row| {
-            let parts =
-                counts.value(row).parse().ok().filter(|parts: &usize| *parts >= self.parts)?;
+        let mut areas = Vec::new();
+        for row in 0..batch.table().rows() {
+            let Ok(parts) = counts.value(row).parse::<usize>() else { continue };
+            let Ok(inhabitants) = plain_cell(sums, sums.value(row)).parse::<f64>() else {
+                continue;
+            };
             // A municipality has zero inhabitants in the years before it was formed.
-            let sum = plain_cell(sums, sums.value(row))
-                .parse()
-                .ok()
-                .filter(|sum: &f64| sum.is_normal())?;
-            let area = Area::of_label(places.value(row))?;
-            let copies = if parts > self.parts { 2 } else { 1 };
-            Some(vec![(area, sum); copies])
-        });
-        Ok(areas.flatten().collect())
+            if parts < self.parts || !inhabitants.is_normal() {
+                continue;
+            }
+
+            let Some(area) = Area::of_label(places.value(row)) else { continue };
+            // An area with too many rows is listed twice, which makes it ambiguous.
+            if parts > self.parts {
+                areas.push((area.clone(), inhabitants));
+            }
+            areas.push((area, inhabitants));
+        }
+        Ok(areas)
     }
 }
