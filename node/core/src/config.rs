@@ -12,7 +12,7 @@ use figment::Figment;
 use figment::providers::{Format as _, Serialized, Toml};
 use serde::{Deserialize, Serialize};
 
-use self::sources::{BaseOnly, platform_data_folder, variables, with_all_keys};
+use self::sources::{BaseOnly, platform_data_folder, setting_variables, with_all_keys};
 use crate::fetch::Networks;
 use crate::membership::CardTexts;
 use crate::ops::webhook::{Webhook, WebhookSettings};
@@ -156,39 +156,46 @@ impl Config {
 
         let config: Self = Figment::from(Serialized::defaults(Self { data, ..Self::default() }))
             .merge(BaseOnly(Toml::file(path)))
-            .merge(BaseOnly(variables()))
+            .merge(BaseOnly(setting_variables()))
             .merge(Serialized::defaults(flags))
             .extract()
             .map_err(with_all_keys)?;
+        config.validate()?;
+        Ok(config)
+    }
 
-        if config.data.as_os_str().is_empty() {
+    fn validate(&self) -> Result<(), ConfigError> {
+        if self.data.as_os_str().is_empty() {
             return Err(ConfigError::NoHome);
         }
-        if config.federation.as_ref().is_some_and(|name| name.trim().is_empty()) {
+        if self.federation.as_ref().is_some_and(|name| name.trim().is_empty()) {
             return Err(ConfigError::NoFederation);
         }
 
         let names = [
-            ("agency", &config.agency),
-            ("federation", &config.federation),
-            ("organisation_number", &config.organisation_number),
-            ("domain", &config.domain),
+            ("agency", &self.agency),
+            ("federation", &self.federation),
+            ("organisation_number", &self.organisation_number),
+            ("domain", &self.domain),
         ];
         for (setting, name) in names {
             if name.as_ref().is_some_and(|name| name.chars().count() > NAME_CHARS_MAX) {
                 return Err(ConfigError::LongName { setting });
             }
         }
-        if let Some(url) = config.public_url.as_deref().filter(|url| !is_web_address(url)) {
-            return Err(ConfigError::BadPublicUrl(url.to_owned()));
+        if let Some(url) = &self.public_url
+            && !is_web_address(url)
+        {
+            return Err(ConfigError::BadPublicUrl(url.clone()));
         }
 
-        config.source_networks()?;
-        config.link_networks()?;
-        config.proxies()?;
-        config.proxy()?;
-        config.site()?;
-        Ok(config)
+        // These settings are parsed only to report a mistake at the start.
+        self.source_networks()?;
+        self.link_networks()?;
+        self.proxies()?;
+        self.proxy()?;
+        self.site()?;
+        Ok(())
     }
 
     /// Returns the private networks that sources may be in.

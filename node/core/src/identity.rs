@@ -141,7 +141,7 @@ impl Identity {
         passphrase_file: Option<&Path>,
         now: Timestamp,
     ) -> Result<Self, IdentityError> {
-        fs::create_dir_all(folder).map_err(at(folder))?;
+        fs::create_dir_all(folder).map_err(file_error(folder))?;
         key_file::finish(folder)?;
         let passphrase = Passphrase::of_folder(folder, passphrase_file)?;
         let key_passphrase = passphrase.as_ref();
@@ -175,24 +175,30 @@ impl Identity {
         // Clients receive this path, and have other working directories.
         let token_file = folder.join(TOKEN);
         let token_file = std::path::absolute(&token_file).unwrap_or(token_file);
-        if !token_file.exists() {
-            let token = format!("{}\n", HEX.encode(&key_file::random::<32>()?));
-            key_file::write(&token_file, token.as_bytes(), 0o600)?;
-        }
-        let token = key_file::read_secret(&token_file)?.to_string();
-        if token.is_empty() {
-            return Err(IdentityError::Content { path: token_file, what: "a token" });
-        }
+        let token = read_or_create_token(&token_file)?;
 
         let key = publishing;
         Ok(Self { node, agency, signer, key, council, passphrase, token_file, token, is_new })
     }
 }
 
+fn read_or_create_token(path: &Path) -> Result<String, IdentityError> {
+    if !path.exists() {
+        let token = format!("{}\n", HEX.encode(&key_file::random::<32>()?));
+        key_file::write(path, token.as_bytes(), 0o600)?;
+    }
+    let token = key_file::read_secret(path)?.to_string();
+    if token.is_empty() {
+        return Err(IdentityError::Content { path: path.to_owned(), what: "a token" });
+    }
+    Ok(token)
+}
+
 /// Returns the agency whose statements are in `folder`.
 pub fn stated(folder: &Path) -> Result<Agency, IdentityError> {
     let statements = statements(folder)?;
     Agency::open(statements.clone()).map_err(|source| {
+        // The error names the file of the first statement that breaks the chain.
         let is_invalid = |last: &usize| Agency::open(statements[..=*last].to_vec()).is_err();
         let path = match (0..statements.len()).find(is_invalid) {
             None | Some(0) => folder.join(INCEPTION),
@@ -205,13 +211,13 @@ pub fn stated(folder: &Path) -> Result<Agency, IdentityError> {
 /// Reads the agency's key statements, in order.
 fn statements(folder: &Path) -> Result<Vec<Vec<u8>>, IdentityError> {
     let inception = folder.join(INCEPTION);
-    let mut statements = vec![fs::read(&inception).map_err(at(&inception))?];
+    let mut statements = vec![fs::read(&inception).map_err(file_error(&inception))?];
     loop {
         let path = rotation_file(folder, statements.len());
         if !path.exists() {
             return Ok(statements);
         }
-        statements.push(fs::read(&path).map_err(at(&path))?);
+        statements.push(fs::read(&path).map_err(file_error(&path))?);
     }
 }
 
@@ -230,22 +236,21 @@ fn finish_rotation(
     agency: &Agency,
     key_passphrase: Option<&Passphrase>,
 ) -> Result<(), IdentityError> {
-    let present = folder.join(AGENCY_KEY);
+    let current = folder.join(AGENCY_KEY);
     let next = folder.join(NEXT_KEY);
-    let is_stated = |path: &Path| -> Result<bool, IdentityError> {
-        let public = |key: SecretKey| key.public() == agency.current().key;
-        Ok(path.exists() && public(key_file::read(path, key_passphrase)?))
+    let has_current_key = |path: &Path| -> Result<bool, IdentityError> {
+        Ok(path.exists() && key_file::read(path, key_passphrase)?.public() == agency.current().key)
     };
-    let rename = |from: &Path, to: &Path| fs::rename(from, to).map_err(at(from));
+    let rename = |from: &Path, to: &Path| fs::rename(from, to).map_err(file_error(from));
 
     // A power cut may have come before either step.
-    if is_stated(&next)? {
-        rename(&next, &present)?;
-        dela_os::atomic_file::sync_folder(folder).map_err(at(folder))?;
+    if has_current_key(&next)? {
+        rename(&next, &current)?;
+        dela_os::atomic_file::sync_folder(folder).map_err(file_error(folder))?;
     }
 
     let coming = folder.join(COMING_KEY);
-    if !next.exists() && coming.exists() && is_stated(&present)? {
+    if !next.exists() && coming.exists() && has_current_key(&current)? {
         rename(&coming, &next)?;
     }
     Ok(())
@@ -282,7 +287,7 @@ impl Rotation {
 
         let coming = folder.join(COMING_KEY);
         if coming.exists() {
-            fs::remove_file(&coming).map_err(at(&coming))?;
+            fs::remove_file(&coming).map_err(file_error(&coming))?;
         }
 
         let next_key = key_file::draw()?;
@@ -318,10 +323,10 @@ impl Rotation {
     /// Cancels a rotation that was never announced. The statement is deleted first: without it, the
     /// leftover key is harmless and is generated again.
     pub fn undo(self) -> Result<(), IdentityError> {
-        fs::remove_file(&self.path).map_err(at(&self.path))?;
-        dela_os::atomic_file::sync_folder(&self.folder).map_err(at(&self.folder))?;
+        fs::remove_file(&self.path).map_err(file_error(&self.path))?;
+        dela_os::atomic_file::sync_folder(&self.folder).map_err(file_error(&self.folder))?;
         let coming = self.folder.join(COMING_KEY);
-        fs::remove_file(&coming).map_err(at(&coming))
+        fs::remove_file(&coming).map_err(file_error(&coming))
     }
 }
 
@@ -351,7 +356,7 @@ pub(crate) fn random_bytes<const N: usize>() -> io::Result<[u8; N]> {
     getrandom::fill(&mut bytes).map(|()| bytes).map_err(io::Error::other)
 }
 
-fn at(path: &Path) -> impl FnOnce(io::Error) -> IdentityError {
+fn file_error(path: &Path) -> impl FnOnce(io::Error) -> IdentityError {
     move |source| IdentityError::File { path: path.to_owned(), source }
 }
 

@@ -243,13 +243,13 @@ impl CurrentFederation {
     }
 
     fn read(path: &Path) -> Result<Option<Self>, MembershipError> {
-        let Some(bytes) = unless_missing(fs::read(path)).map_err(at(path))? else {
+        let Some(bytes) = unless_missing(fs::read(path)).map_err(file_error(path))? else {
             return Ok(None);
         };
         // A truncated id would pass for the name of an open federation.
         if let Err(error) = Encoding::Lines.verify(&bytes) {
             let remedy = "restore it from a backup, or remove it and join the federation again";
-            return Err(at(path)(io::Error::new(
+            return Err(file_error(path)(io::Error::new(
                 io::ErrorKind::InvalidData,
                 format!("{error}; {remedy}"),
             )));
@@ -263,11 +263,11 @@ impl CurrentFederation {
     fn write(&self, path: &Path) -> Result<(), MembershipError> {
         let lines = core::iter::once(self.federation.to_string()).chain(self.peers.clone());
         let text: String = lines.map(|line| line + "\n").collect();
-        dela_os::atomic_file::replace(path, text.as_bytes()).map_err(at(path))
+        dela_os::atomic_file::replace(path, text.as_bytes()).map_err(file_error(path))
     }
 }
 
-fn at(path: &Path) -> impl FnOnce(io::Error) -> MembershipError {
+fn file_error(path: &Path) -> impl FnOnce(io::Error) -> MembershipError {
     move |source| MembershipError::File { path: path.to_owned(), source }
 }
 

@@ -9,7 +9,7 @@ use figment::Figment;
 use figment::providers::{Format as _, Toml};
 use serde::{Deserialize, Serialize};
 
-use super::sources::{places, table, variables};
+use super::sources::{extract_setting, places, setting_variables};
 use super::{Config, ConfigError, DiskBudget, Flags, has_path, networks};
 use crate::combined::CombinedSettings;
 use crate::fetch::{HttpEndpoint, Networks, Outbound, OutboundSettings};
@@ -84,25 +84,26 @@ impl FullConfig {
     /// Loads all settings, from the same places as [`Config::load`].
     pub fn load(file: Option<&Path>, flags: &Flags) -> Result<Self, ConfigError> {
         let base = Config::load(file, flags)?;
-        let sources = Figment::from(Toml::file(places(file, flags)?.1)).merge(variables());
+        let (_, settings_file) = places(file, flags)?;
+        let sources = Figment::from(Toml::file(settings_file)).merge(setting_variables());
         let mut config = Self {
             base,
-            http_socket: table(&sources, "http_socket")?,
-            staff_networks: table(&sources, "staff_networks")?,
-            disk_budget: table(&sources, "disk_budget")?,
-            outbound: table(&sources, "outbound")?,
-            replicas: table(&sources, "replicas")?,
-            search: table(&sources, "search")?,
-            listing: table(&sources, "listing")?,
-            hub: table(&sources, "hub")?,
-            jobs: table(&sources, "jobs")?,
-            mail: table(&sources, "mail")?,
-            combined: table(&sources, "combined")?,
-            sql: table(&sources, "sql")?,
-            population: table(&sources, "population")?,
-            map: table(&sources, "map")?,
-            oidc: table(&sources, "oidc")?,
-            accessibility: table(&sources, "accessibility")?,
+            http_socket: extract_setting(&sources, "http_socket")?,
+            staff_networks: extract_setting(&sources, "staff_networks")?,
+            disk_budget: extract_setting(&sources, "disk_budget")?,
+            outbound: extract_setting(&sources, "outbound")?,
+            replicas: extract_setting(&sources, "replicas")?,
+            search: extract_setting(&sources, "search")?,
+            listing: extract_setting(&sources, "listing")?,
+            hub: extract_setting(&sources, "hub")?,
+            jobs: extract_setting(&sources, "jobs")?,
+            mail: extract_setting(&sources, "mail")?,
+            combined: extract_setting(&sources, "combined")?,
+            sql: extract_setting(&sources, "sql")?,
+            population: extract_setting(&sources, "population")?,
+            map: extract_setting(&sources, "map")?,
+            oidc: extract_setting(&sources, "oidc")?,
+            accessibility: extract_setting(&sources, "accessibility")?,
         };
         config.apply_disk_budget(&sources);
         if flags.http.is_some() {

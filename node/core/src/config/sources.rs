@@ -54,7 +54,7 @@ impl<P: Provider> Provider for BaseOnly<P> {
 }
 
 /// Extracts one of the [`LATER_KEYS`], with defaults for the keys that `sources` lack.
-pub(super) fn table<T>(sources: &Figment, key: &str) -> Result<T, ConfigError>
+pub(super) fn extract_setting<T>(sources: &Figment, key: &str) -> Result<T, ConfigError>
 where
     T: Default + Serialize + DeserializeOwned,
 {
@@ -77,7 +77,7 @@ fn without_profile(mut error: figment::Error) -> Box<figment::Error> {
     Box::new(error)
 }
 
-pub(super) fn variables() -> Env {
+pub(super) fn setting_variables() -> Env {
     Env::prefixed("DELA_").filter(|key| is_setting(key.as_str()))
 }
 
@@ -87,6 +87,7 @@ pub(super) fn with_all_keys(mut error: figment::Error) -> Box<figment::Error> {
     if let Kind::UnknownField(_, keys) = &mut error.kind
         && keys.contains(&"webhook")
     {
+        // Only the list of top-level keys has `webhook`, and only that list lacks the later keys.
         *keys = KEYS.get_or_init(|| keys.iter().copied().chain(LATER_KEYS).collect()).as_slice();
     }
     without_profile(error)
@@ -94,20 +95,21 @@ pub(super) fn with_all_keys(mut error: figment::Error) -> Box<figment::Error> {
 
 /// Returns the data folder and the path of the settings file, which need not exist.
 pub fn places(file: Option<&Path>, flags: &Flags) -> Result<(PathBuf, PathBuf), ConfigError> {
-    let given = Figment::new()
+    let overrides = Figment::new()
         .merge(Env::prefixed("DELA_").only(&["data"]))
         .merge(Serialized::defaults(flags));
-    let named: Option<PathBuf> = given.extract_inner("data").ok();
+    let chosen_data_folder: Option<PathBuf> = overrides.extract_inner("data").ok();
     let package_file = Path::new(PACKAGE_FILE);
-    let path = match (file, &named) {
+    let path = match (file, &chosen_data_folder) {
         (Some(file), _) if !file.is_file() => {
             return Err(ConfigError::NoFile(file.to_owned()));
         }
         (Some(file), _) => file.to_owned(),
         (None, None) if package_file.is_file() => package_file.to_owned(),
-        (None, named) => named.clone().unwrap_or_else(platform_data_folder).join(FILE_NAME),
+        (None, None) => platform_data_folder().join(FILE_NAME),
+        (None, Some(data)) => data.join(FILE_NAME),
     };
-    let data = named.unwrap_or_else(platform_data_folder);
+    let data = chosen_data_folder.unwrap_or_else(platform_data_folder);
     Ok((data, path))
 }
 

@@ -67,7 +67,7 @@ impl DriverStatus {
     /// Returns the reason why the agency's own catalogue is missing from this node, if it is. An
     /// absent record may then simply not have arrived yet.
     pub fn lacks_its_own(&self) -> Option<String> {
-        if self.has_lost_its_own() {
+        if self.has_lost_own_catalogue() {
             return self.reason();
         }
         match &self.arrival {
@@ -165,7 +165,7 @@ impl DriverStatus {
     }
 
     /// Returns whether the agency's own catalogue is lost and not yet recovered.
-    fn has_lost_its_own(&self) -> bool {
+    fn has_lost_own_catalogue(&self) -> bool {
         self.recovery.is_some_and(|recovery| {
             recovery.state == GateState::Recovering && recovery.held == Position::START
         })

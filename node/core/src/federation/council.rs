@@ -341,8 +341,8 @@ impl Council {
 
         let statement = rotation.statement.clone();
         let key = rotation.key.clone();
-        let taken = self.request(|reply| Command::ChangeKey { statement, key, reply }).await?;
-        if let Err(refused) = taken {
+        let accepted = self.request(|reply| Command::ChangeKey { statement, key, reply }).await?;
+        if let Err(refused) = accepted {
             spawn_blocking(move || rotation.undo()).await??;
             return Err(refused.into());
         }
@@ -371,14 +371,14 @@ impl Council {
     }
 
     fn voted(&self, motion: Option<MotionId>) -> Voted {
-        self.named(report::voted(&self.index.live_federation(), motion))
+        self.with_refused_name(report::voted(&self.index.live_federation(), motion))
     }
 
     /// Checks whether the domain on a member's or applicant's card confirms the agency. Blocks for
     /// up to half a minute.
     pub fn check_domain(&self, whose: &str, now: Timestamp) -> Result<DomainCheck, CouncilError> {
         let federation = self.index.live_federation();
-        let card = self.card_of(&federation, whose, |_| true)?;
+        let card = self.find_card(&federation, whose, |_| true)?;
         let statement = card.statement();
         if statement.domain.is_empty() {
             return Err(DomainError::None(statement.name.clone()).into());
@@ -428,19 +428,7 @@ impl Council {
     ) -> Result<(Decision, String), CouncilError> {
         Ok(match new {
             NewMotion::Admit { agency, card, reason } => {
-                let card = match (card, agency) {
-                    (Some(text), _) => unused_card(federation, &text)?,
-                    (None, Some(agency)) => self.applicant(federation, &agency)?,
-                    (None, None) => return Err(CouncilError::NotMember("nobody".to_owned())),
-                };
-                let before = federation.member(&card.id());
-                let is_admitted = before.is_some_and(|member| {
-                    member.standing == Standing::Member && member.card == card
-                });
-                if is_admitted {
-                    return Err(CouncilError::SoAlready(card.statement().name.clone(), "a member"));
-                }
-                (Decision::Admit { card, generation: 0 }, reason)
+                (self.admission(federation, agency, card)?, reason)
             }
             NewMotion::Refuse { agency, reason } => (self.refusal(federation, &agency)?, reason),
             NewMotion::Suspend { agency, reason } => {
@@ -452,28 +440,7 @@ impl Council {
                 (Decision::Suspend { agency, generation: 0 }, reason)
             }
             NewMotion::Revoke { agency, disposition, successor, reason } => {
-                let (agency, listed) = member(federation, &agency)?;
-                if let Standing::Revoked { disposition: decided, .. } = listed.standing
-                    && decided != Disposition::Keep
-                    && disposition == Disposition::Keep
-                {
-                    return Err(voting::refused(
-                        "only a readmission makes a decision milder; admit the agency again, and then \
-                         revoke it with `--records keep`",
-                    ));
-                }
-                let successor = successor.map(|id| member(federation, &id)).transpose()?;
-                if successor.as_ref().is_some_and(|(id, _)| *id == agency) {
-                    return Err(CouncilError::OwnSuccessor(agency));
-                }
-                let decision = Decision::Revoke {
-                    agency,
-                    generation: 0,
-                    disposition,
-                    last_head: self.last_head(agency, disposition)?,
-                    successor: successor.map(|(id, _)| id),
-                };
-                (decision, reason)
+                (self.revocation(federation, &agency, disposition, successor)?, reason)
             }
             NewMotion::Quota { agency, records_max, reason } => {
                 let (agency, _) = member(federation, &agency)?;
@@ -483,10 +450,59 @@ impl Council {
         })
     }
 
+    /// Returns the decision that admits the agency of a card, or else an applicant with this id prefix.
+    fn admission(
+        &self,
+        federation: &Federation,
+        agency: Option<String>,
+        card: Option<String>,
+    ) -> Result<Decision, CouncilError> {
+        let card = match (card, agency) {
+            (Some(text), _) => unused_card(federation, &text)?,
+            (None, Some(agency)) => self.applicant(federation, &agency)?,
+            (None, None) => return Err(CouncilError::NotMember("nobody".to_owned())),
+        };
+
+        let member = federation.member(&card.id());
+        let is_admitted =
+            member.is_some_and(|member| member.standing == Standing::Member && member.card == card);
+        if is_admitted {
+            return Err(CouncilError::SoAlready(card.statement().name.clone(), "a member"));
+        }
+        Ok(Decision::Admit { card, generation: 0 })
+    }
+
+    fn revocation(
+        &self,
+        federation: &Federation,
+        agency: &str,
+        disposition: Disposition,
+        successor: Option<String>,
+    ) -> Result<Decision, CouncilError> {
+        let (agency, listed) = member(federation, agency)?;
+        if let Standing::Revoked { disposition: decided, .. } = listed.standing
+            && decided != Disposition::Keep
+            && disposition == Disposition::Keep
+        {
+            return Err(voting::refused(
+                "only a readmission makes a decision milder; admit the agency again, and then \
+                 revoke it with `--records keep`",
+            ));
+        }
+
+        let successor = successor.map(|prefix| member(federation, &prefix)).transpose()?;
+        let successor = successor.map(|(id, _)| id);
+        if successor == Some(agency) {
+            return Err(CouncilError::OwnSuccessor(agency));
+        }
+        let last_head = self.last_head(agency, disposition)?;
+        Ok(Decision::Revoke { agency, generation: 0, disposition, last_head, successor })
+    }
+
     /// Returns the decision that refuses an applicant. It is a revocation of generation 0, so that
     /// earlier releases can decode it.
     fn refusal(&self, federation: &Federation, text: &str) -> Result<Decision, CouncilError> {
-        let card = self.card_of(federation, text, |_| true)?;
+        let card = self.find_card(federation, text, |_| true)?;
         let agency = card.id();
         let name = card.statement().name.clone();
         if federation.member(&agency).is_some() {
@@ -495,6 +511,7 @@ impl Council {
         if federation.refusal(&agency).is_some() {
             return Err(CouncilError::SoAlready(name, "refused"));
         }
+        // A refusal is a revocation of generation 0, so that earlier releases can decode it.
         let disposition = Disposition::Purge;
         Ok(Decision::Revoke {
             agency,
@@ -527,15 +544,18 @@ impl Council {
         };
         let is_admissible =
             |card: &Card| card.statement().federation == federation.id() && !has_resigned(card);
-        self.card_of(federation, text, is_admissible).map_err(|error| {
-            let outdated = self.card_of(federation, text, |_| true);
-            outdated
-                .map_or(error, |card| CouncilError::NewCardNeeded(card.statement().name.clone()))
+        self.find_card(federation, text, is_admissible).map_err(|not_found| {
+            match self.find_card(federation, text, |_| true) {
+                Ok(inadmissible) => {
+                    CouncilError::NewCardNeeded(inadmissible.statement().name.clone())
+                }
+                Err(_) => not_found,
+            }
         })
     }
 
     /// Finds the card of an applicant, member or former member by an id prefix.
-    fn card_of(
+    fn find_card(
         &self,
         federation: &Federation,
         text: &str,
@@ -561,21 +581,20 @@ fn unused_card(federation: &Federation, text: &str) -> Result<Card, CouncilError
     let card = membership::card_from_text(text)?;
     let Some(member) = federation.member(&card.id()) else { return Ok(card) };
     // Other keys may mean a recovery from a thief, whose card can have any date.
-    if card.agency() == member.card.agency()
-        && card.statement().issued_at < member.card.statement().issued_at
-        && !card.has_same_entry(&member.card)
-    {
+    let has_same_keys = card.agency() == member.card.agency();
+    let is_older = card.statement().issued_at < member.card.statement().issued_at;
+    if has_same_keys && is_older && !card.has_same_entry(&member.card) {
         return Err(voting::refused(
             "the council has admitted a newer card of this agency; to go back to these details, \
              run `dela federation card` at its node again",
         ));
     }
 
-    let is_out = matches!(member.standing, Standing::Suspended | Standing::Revoked { .. });
-    if is_out
-        && card == member.card
-        && federation.admitted_cards(card.id()).any(|it| !it.has_same_entry(&card))
-    {
+    // Repeating a change of details must not readmit an excluded agency by accident.
+    let is_excluded = matches!(member.standing, Standing::Suspended | Standing::Revoked { .. });
+    let has_changed_details =
+        federation.admitted_cards(card.id()).any(|admitted| !admitted.has_same_entry(&card));
+    if is_excluded && card == member.card && has_changed_details {
         return Err(voting::refused(
             "these details are already in force; to readmit the agency, admit it by its name",
         ));
@@ -595,18 +614,20 @@ fn recovery_keys(new: NewKey) -> Result<Option<RecoveryKeys>, CouncilError> {
         return Ok(Some(RecoveryKeys::none()));
     }
 
-    let parse_key = |text: &String| {
-        let decoded = HEXLOWER_PERMISSIVE.decode(text.trim().as_bytes()).ok();
-        let bytes = decoded.and_then(|bytes| <[u8; PublicKey::BYTES]>::try_from(bytes).ok());
-        let key = bytes.and_then(|bytes| PublicKey::from_bytes(&bytes).ok());
-        key.ok_or_else(|| CouncilError::NotAKey(text.chars().take(80).collect()))
-    };
-    let keys: Vec<PublicKey> = keys.iter().map(parse_key).collect::<Result<_, _>>()?;
+    let keys: Vec<PublicKey> =
+        keys.iter().map(|text| parse_public_key(text)).collect::<Result<_, _>>()?;
 
     let more_than_half = u8::try_from(keys.len() / 2 + 1).unwrap_or(u8::MAX);
     let threshold = new.recovery_threshold.unwrap_or(more_than_half);
     let recovery = RecoveryKeys::new(threshold, keys).map_err(IdentityError::from)?;
     Ok(Some(recovery))
+}
+
+fn parse_public_key(text: &str) -> Result<PublicKey, CouncilError> {
+    let decoded = HEXLOWER_PERMISSIVE.decode(text.trim().as_bytes()).ok();
+    let bytes = decoded.and_then(|bytes| <[u8; PublicKey::BYTES]>::try_from(bytes).ok());
+    let key = bytes.and_then(|bytes| PublicKey::from_bytes(&bytes).ok());
+    key.ok_or_else(|| CouncilError::NotAKey(text.chars().take(80).collect()))
 }
 
 /// Returns the charter in force, if it gives `key` a seat.
@@ -655,21 +676,50 @@ fn member<'a>(
     Ok((id, member))
 }
 
-/// Adapts thresholds to a council of `after` seats instead of `before`. A custom threshold stays if
-/// it is still possible, and a default one becomes the new default.
-fn thresholds(chosen: Thresholds, before: usize, after: usize) -> Thresholds {
-    let then = Thresholds::usual(before);
-    let now = Thresholds::usual(after);
-    let pick = |chosen: u16, then: u16, now: u16, least: usize| {
-        let is_possible = (least..=after).contains(&usize::from(chosen));
-        if chosen != then && is_possible { chosen } else { now }
+/// Adapts thresholds to another number of seats. A custom threshold stays if it is still possible, and
+/// a default one becomes the new default.
+fn adapt_thresholds(current: Thresholds, old_seats: usize, new_seats: usize) -> Thresholds {
+    let old_default = Thresholds::usual(old_seats);
+    let new_default = Thresholds::usual(new_seats);
+    let adapt = |threshold_of: fn(&Thresholds) -> u16, minimum: usize| {
+        let threshold = threshold_of(&current);
+        let is_custom = threshold != threshold_of(&old_default);
+        let is_possible = (minimum..=new_seats).contains(&usize::from(threshold));
+        if is_custom && is_possible { threshold } else { threshold_of(&new_default) }
     };
+
+    // A majority ensures that only one of two competing amendments can pass.
+    let majority = new_seats / 2 + 1;
     Thresholds {
-        admit: pick(chosen.admit, then.admit, now.admit, 1),
-        revoke: pick(chosen.revoke, then.revoke, now.revoke, 1),
-        // A majority ensures that only one of two competing amendments can pass.
-        amend: pick(chosen.amend, then.amend, now.amend, after / 2 + 1),
+        admit: adapt(|thresholds| thresholds.admit, 1),
+        revoke: adapt(|thresholds| thresholds.revoke, 1),
+        amend: adapt(|thresholds| thresholds.amend, majority),
     }
+}
+
+/// Returns the seats of an amended charter: those of the named `members`, or else the current ones.
+fn amended_seats(
+    federation: &Federation,
+    current: &[Seat],
+    members: Option<&[String]>,
+) -> Result<Vec<Seat>, CouncilError> {
+    let mut seats = Vec::new();
+    match members {
+        None => seats.extend_from_slice(current),
+        Some(prefixes) => {
+            for prefix in prefixes {
+                // Use the newest card: an agency that lost its council key is readmitted with a new one.
+                let (_, member) = member(federation, prefix)?;
+                seats.push(Seat::of(&member.card));
+            }
+        }
+    }
+
+    for seat in &mut seats {
+        // The charter and the card may both have a key that a recovery has replaced.
+        seat.key = federation.keys_of(seat).last().copied().unwrap_or(seat.key);
+    }
+    Ok(seats)
 }
 
 /// Builds an amendment. Omitted fields keep their values, and all decisions in force are carried
@@ -688,23 +738,8 @@ fn amend(
     };
 
     let before = now_in_force.statement();
-    let mut seats_after: Vec<Seat> = match &seats {
-        None => before.seats.clone(),
-        Some(members) => {
-            let seat = |text: &String| -> Result<Seat, CouncilError> {
-                // Use the newest card: an agency that lost its council key is readmitted with a new
-                // one.
-                Ok(Seat::of(&member(federation, text)?.1.card))
-            };
-            members.iter().map(seat).collect::<Result<_, _>>()?
-        }
-    };
-    for seat in &mut seats_after {
-        // The charter and the card may both have a key that a recovery has replaced.
-        seat.key = federation.keys_of(seat).last().copied().unwrap_or(seat.key);
-    }
-
-    let usual = thresholds(before.thresholds, before.seats.len(), seats_after.len());
+    let seats_after = amended_seats(federation, &before.seats, seats.as_deref())?;
+    let usual = adapt_thresholds(before.thresholds, before.seats.len(), seats_after.len());
     let guests = match guests_read {
         None => before.guests,
         Some(true) => Guests::Read,

@@ -30,42 +30,45 @@ impl OwnDetails {
     /// Returns the first steps, if they are to be shown. Reads and may write the disk.
     pub fn first_steps(&self, has_sources: bool) -> Option<FirstSteps> {
         let state = fs::read_to_string(self.folder().join(data_folder::FIRST_STEPS)).ok();
-        let is_open = state.as_deref().map(|state| state.trim() == OPEN);
-        let index = self.index();
-        let (is_member, is_incomplete) = {
-            let live = index.driver_status();
-            (live.is_member, live.lacks_its_own().is_some())
+        // This is `None` until the overview is first opened.
+        let were_shown = state.as_deref().map(|state| state.trim() == OPEN);
+        let (is_member, is_catalogue_missing) = {
+            let status = self.index().driver_status();
+            (status.is_member, status.lacks_its_own().is_some())
         };
-        if is_open == Some(false) || is_incomplete {
+        if were_shown == Some(false) || is_catalogue_missing {
             return None;
         }
 
-        let federation = index.live_federation();
-        let own = index.own();
-        let has_others = federation
-            .members()
-            .any(|(agency, member)| *agency != own && member.standing == Standing::Member);
-        let has_dataset =
-            index.own_datasets().is_ok_and(|mut records| records.any(|record| record.is_ok()));
-        let steps = FirstSteps {
-            is_named: self.is_named(),
-            has_data: has_sources || has_dataset,
-            has_colleagues: federation.is_open() || (is_member && has_others),
-        };
+        // Once shown, the steps stay until all are done. A node that is already in use never shows them.
+        let steps = self.progress_of_steps(has_sources, is_member);
+        let are_all_done = steps.is_named && steps.has_data && steps.has_colleagues;
+        let is_in_use = steps.has_data || (steps.is_named && steps.has_colleagues);
+        let is_shown = if were_shown.is_some() { !are_all_done } else { !is_in_use };
 
-        // Once shown, the steps stay until all are done. A node that is already in use never shows
-        // them.
-        let is_shown = if is_open.is_some() {
-            !(steps.is_named && steps.has_data && steps.has_colleagues)
-        } else {
-            !(steps.has_data || (steps.is_named && steps.has_colleagues))
-        };
-        if is_open != Some(is_shown)
-            && let Err(error) = self.note_first_steps(if is_shown { OPEN } else { CLOSED })
+        let new_state = if is_shown { OPEN } else { CLOSED };
+        if were_shown != Some(is_shown)
+            && let Err(error) = self.note_first_steps(new_state)
         {
             tracing::warn!(%error, "cannot record the state of the first steps");
         }
         is_shown.then_some(steps)
+    }
+
+    fn progress_of_steps(&self, has_sources: bool, is_member: bool) -> FirstSteps {
+        let index = self.index();
+        let federation = index.live_federation();
+        let own_agency = index.own();
+        let has_other_members = federation
+            .members()
+            .any(|(agency, member)| *agency != own_agency && member.standing == Standing::Member);
+        let has_dataset =
+            index.own_datasets().is_ok_and(|mut records| records.any(|record| record.is_ok()));
+        FirstSteps {
+            is_named: self.is_named(),
+            has_data: has_sources || has_dataset,
+            has_colleagues: federation.is_open() || (is_member && has_other_members),
+        }
     }
 
     /// Hides the first steps permanently.

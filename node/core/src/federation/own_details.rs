@@ -86,6 +86,21 @@ impl State {
     }
 }
 
+/// Copies the valid texts from `typed` to `saved`, and returns the faults of the others.
+fn apply_texts(typed: &Details, fixed: &Details, saved: &mut Details) -> Vec<(Field, Fault)> {
+    let mut faults = Vec::new();
+    for field in Field::TEXTS {
+        let Some(text) = typed.get(field) else { continue };
+        match (fixed.get(field), field.read(text)) {
+            (Some(fixed_text), _) if fixed_text == text => {}
+            (Some(_), _) => faults.push((field, Fault::Fixed)),
+            (None, Ok(value)) => saved.set(field, value),
+            (None, Err(fault)) => faults.push((field, fault)),
+        }
+    }
+    faults
+}
+
 impl OwnDetails {
     /// Reads the saved details. `configured` is the site that the settings describe.
     pub fn open(config: &Config, configured: Site, council: Council) -> Self {
@@ -165,8 +180,8 @@ impl OwnDetails {
         logo: LogoChange,
         now: Timestamp,
     ) -> Result<(), SaveError> {
-        let own = self.clone();
-        let saving = spawn_state_change(async move { own.save_now(&typed, logo, now).await });
+        let service = self.clone();
+        let saving = spawn_state_change(async move { service.save_now(&typed, logo, now).await });
         saving.await.map_err(io::Error::other)?
     }
 
@@ -179,11 +194,11 @@ impl OwnDetails {
         let _turn = self.0.turn.lock().await;
         let (saved, logo) = self.validate(typed, logo)?;
 
-        let own = self.clone();
+        let service = self.clone();
         blocking(move || {
-            details::save_logo(own.folder(), logo.as_ref())?;
-            saved.save(own.folder())?;
-            *own.0.state.lock() = State::new(&own.0.configured, saved, logo);
+            details::save_logo(service.folder(), logo.as_ref())?;
+            saved.save(service.folder())?;
+            *service.0.state.lock() = State::new(&service.0.configured, saved, logo);
             Ok::<_, io::Error>(())
         })
         .await?;
@@ -208,6 +223,7 @@ impl OwnDetails {
             (state.saved.clone(), state.logo.clone())
         };
 
+        // An agency must have a name. Without a set or saved one, the published one is saved.
         if fixed.over(&saved).get(Field::Name).is_none() {
             saved.set(Field::Name, self.published_name());
             if saved.get(Field::Name).or(typed.get(Field::Name)).is_none() {
@@ -215,15 +231,7 @@ impl OwnDetails {
             }
         }
 
-        for field in Field::TEXTS {
-            let Some(text) = typed.get(field) else { continue };
-            match (fixed.get(field), field.read(text)) {
-                (Some(value), _) if value == text => {}
-                (Some(_), _) => faults.push((field, Fault::Fixed)),
-                (None, Ok(value)) => saved.set(field, value),
-                (None, Err(fault)) => faults.push((field, fault)),
-            }
-        }
+        faults.extend(apply_texts(typed, fixed, &mut saved));
 
         let needs_credit = saved.get(Field::Tiles).is_some_and(|tiles| !is_openstreetmap(tiles));
         if needs_credit && saved.get(Field::TilesCredit).is_none() {

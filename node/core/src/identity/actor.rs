@@ -55,12 +55,14 @@ impl<'a> Actor<'a> {
     /// Returns whether `text` is the actor's name, stored form or subject. It may fit several.
     pub fn is_named(self, text: &str) -> bool {
         let stored = self.to_string();
-        let name = text.to_lowercase();
+        let lowercase_text = text.to_lowercase();
         match self {
-            Self::Person { name: own, subject } => {
-                text == stored || text == subject || name == own.to_lowercase()
+            Self::Person { name, subject } => {
+                text == stored || text == subject || lowercase_text == name.to_lowercase()
             }
-            Self::Operator | Self::Token(_) | Self::Link(_) => name == stored.to_lowercase(),
+            Self::Operator | Self::Token(_) | Self::Link(_) => {
+                lowercase_text == stored.to_lowercase()
+            }
         }
     }
 }

@@ -162,7 +162,7 @@ impl AuditLog {
         state.monitor.reporter(&WRITING).record(written);
     }
 
-    /// Returns up to `limit` entries, newest first. With `before`, only those with lower numbers.
+    /// Returns up to `limit` entries, newest first. With `older_path`, only those with lower numbers.
     ///
     /// # Errors
     ///
@@ -181,37 +181,37 @@ impl AuditLog {
         let segments = {
             let state = self.state.lock();
             let Some(segment) = &state.open else { return Ok((Vec::new(), None)) };
-            [segment.before(), segment.path.clone()].map(File::open)
+            [segment.older_path(), segment.path.clone()].map(File::open)
         };
 
         // Keep one extra entry, to detect a next page.
-        let mut found = VecDeque::with_capacity(limit.saturating_add(1));
+        let mut newest_entries = VecDeque::with_capacity(limit.saturating_add(1));
         for segment in segments {
             let Some(segment) = unless_missing(segment)? else { continue };
-            for deed in deeds(segment) {
-                let deed = deed?;
-                if before.is_some_and(|before| deed.number >= before) {
+            for entry in read_entries_in(segment) {
+                let entry = entry?;
+                if before.is_some_and(|before| entry.number >= before) {
                     break;
                 }
-                if found.len() > limit {
-                    found.pop_front();
+                if newest_entries.len() > limit {
+                    newest_entries.pop_front();
                 }
-                found.push_back(deed);
+                newest_entries.push_back(entry);
             }
         }
 
-        let has_more = found.len() > limit;
-        let deeds: Vec<AuditEntry> = found.into_iter().rev().take(limit).collect();
-        let next = if has_more { deeds.last().map(|deed| deed.number) } else { None };
-        Ok((deeds, next))
+        let has_more = newest_entries.len() > limit;
+        let page: Vec<AuditEntry> = newest_entries.into_iter().rev().take(limit).collect();
+        let next = if has_more { page.last().map(|entry| entry.number) } else { None };
+        Ok((page, next))
     }
 }
 
 /// Returns the highest number that may have been used, also by entries that the log has lost.
 fn last_used_number(last: Option<&AuditEntry>, went_back_at: Option<Timestamp>) -> u64 {
     match (last, went_back_at) {
-        (Some(last), Some(at)) if last.at < at => {
-            last.number.saturating_add(SKIPPED_MIN + at.since(last.at).as_secs())
+        (Some(last), Some(restored_at)) if last.at < restored_at => {
+            last.number.saturating_add(SKIPPED_MIN + restored_at.since(last.at).as_secs())
         }
         (Some(last), _) => last.number,
         (None, Some(_)) => SKIPPED_MIN,
@@ -220,7 +220,7 @@ fn last_used_number(last: Option<&AuditEntry>, went_back_at: Option<Timestamp>) 
 }
 
 /// Reads the entries in a file. Malformed lines, which a crash can leave, are skipped.
-fn deeds(file: File) -> impl Iterator<Item = io::Result<AuditEntry>> {
+fn read_entries_in(file: File) -> impl Iterator<Item = io::Result<AuditEntry>> {
     let lines = BufReader::new(file).split(b'\n');
     lines.filter_map(|line| line.map(|line| serde_json::from_slice(&line).ok()).transpose())
 }
@@ -232,14 +232,16 @@ impl LogSegment {
         Ok(Self { path, file, bytes })
     }
 
-    fn before(&self) -> PathBuf {
+    fn older_path(&self) -> PathBuf {
         self.path.with_extension(OLDER_EXTENSION)
     }
 
     /// Returns the last entry.
     fn last(&self) -> io::Result<Option<AuditEntry>> {
-        for path in [self.path.clone(), self.before()] {
-            if let Some(last) = unless_missing(File::open(path))?.and_then(|it| deeds(it).last()) {
+        for path in [self.path.clone(), self.older_path()] {
+            if let Some(last) =
+                unless_missing(File::open(path))?.and_then(|file| read_entries_in(file).last())
+            {
                 return last.map(Some);
             }
         }
@@ -248,7 +250,7 @@ impl LogSegment {
 
     fn write(&mut self, deed: &AuditEntry) -> io::Result<()> {
         if self.bytes >= SEGMENT_BYTES_MAX {
-            fs::rename(&self.path, self.before())?;
+            fs::rename(&self.path, self.older_path())?;
             *self = Self::open(self.path.clone())?;
         }
         // Start with a newline, so that a line truncated by a crash does not corrupt this one.

@@ -1,7 +1,7 @@
 //! Finds all copies of the agency's keys in a data folder, and checks that the current ones work.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use dela_protocol::key::PublicKey;
 
@@ -19,7 +19,7 @@ pub fn key_files(folder: &Path) -> Result<Vec<String>, KeyFileError> {
     for subfolder in ["", RECOVERY, key_file::COMING] {
         let entries = fs::read_dir(folder.join(subfolder)).into_iter().flatten().flatten();
         let names = entries.filter_map(|entry| entry.file_name().into_string().ok());
-        for name in names.filter(|name| is_copy(name)) {
+        for name in names.filter(|name| may_be_key_copy(name)) {
             let name = if subfolder.is_empty() { name } else { format!("{subfolder}/{name}") };
             let path = folder.join(&name);
             let is_key = || key_file::is_locked(&path) || key_file::read_plain(&path).is_some();
@@ -33,7 +33,7 @@ pub fn key_files(folder: &Path) -> Result<Vec<String>, KeyFileError> {
     Ok(files)
 }
 
-fn is_copy(name: &str) -> bool {
+fn may_be_key_copy(name: &str) -> bool {
     name.contains(".key") && (name.starts_with("agency") || name.starts_with("council"))
 }
 
@@ -52,31 +52,47 @@ fn verify_once(folder: &Path, passphrase: Option<&Passphrase>) -> Result<(), Ide
 
     let agency = stated(folder)?;
     let keys = agency.current();
-    let check = |name: &str, is_right: &dyn Fn(PublicKey) -> bool| {
-        let path = folder.join(name);
-        match key_file::read(&path, passphrase) {
-            Ok(key) if is_right(key.public()) => Ok(()),
-            Ok(_) => {
-                Err(IdentityError::Content { path, what: "the key that the agency has stated" })
-            }
-            Err(KeyFileError::Locked { .. }) => Ok(()),
-            Err(_) if !path.exists() => Err(IdentityError::Incomplete { missing: path }),
-            Err(error) => Err(error.into()),
-        }
-    };
-
     let is_current = |key: PublicKey| key == keys.key;
     let is_next = |key: PublicKey| key.commitment() == keys.next_key_commitment;
+
     // During a rotation, each key may still have the name of its successor.
     let is_rotating = folder.join(COMING_KEY).exists();
-    let either = |name, successor, is_right: &dyn Fn(PublicKey) -> bool| match check(name, is_right)
-    {
-        Err(_) if is_rotating && check(successor, is_right).is_ok() => Ok(()),
-        checked => checked,
-    };
-    either(AGENCY_KEY, NEXT_KEY, &is_current)?;
-    either(NEXT_KEY, COMING_KEY, &is_next)?;
+    let verify_either =
+        |name: &str, successor: &str, is_right: &dyn Fn(PublicKey) -> bool| match verify_key_file(
+            folder.join(name),
+            passphrase,
+            is_right,
+        ) {
+            Err(_)
+                if is_rotating
+                    && verify_key_file(folder.join(successor), passphrase, is_right).is_ok() =>
+            {
+                Ok(())
+            }
+            verified => verified,
+        };
+    verify_either(AGENCY_KEY, NEXT_KEY, &is_current)?;
+    verify_either(NEXT_KEY, COMING_KEY, &is_next)?;
 
     // A folder that was restored from the keys alone gets its council key at the first start.
-    if folder.join(COUNCIL_KEY).exists() { check(COUNCIL_KEY, &|_| true) } else { Ok(()) }
+    let council_key = folder.join(COUNCIL_KEY);
+    if council_key.exists() {
+        verify_key_file(council_key, passphrase, &|_| true)?;
+    }
+    Ok(())
+}
+
+fn verify_key_file(
+    path: PathBuf,
+    passphrase: Option<&Passphrase>,
+    is_right: &dyn Fn(PublicKey) -> bool,
+) -> Result<(), IdentityError> {
+    match key_file::read(&path, passphrase) {
+        Ok(key) if is_right(key.public()) => Ok(()),
+        Ok(_) => Err(IdentityError::Content { path, what: "the key that the agency has stated" }),
+        // Without the passphrase, only the form of an encrypted key can be checked.
+        Err(KeyFileError::Locked { .. }) => Ok(()),
+        Err(_) if !path.exists() => Err(IdentityError::Incomplete { missing: path }),
+        Err(error) => Err(error.into()),
+    }
 }

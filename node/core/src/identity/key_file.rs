@@ -237,12 +237,11 @@ fn ensure_moderate_cost(scheme: &EncryptionScheme, path: &Path) -> Result<(), Ke
 
     let is_moderate = match &parameters.kdf {
         Kdf::Scrypt(scrypt) => {
-            let blocks = scrypt.cost_parameter.checked_mul(u64::from(scrypt.block_size));
-            let work =
-                blocks.and_then(|blocks| blocks.checked_mul(u64::from(scrypt.parallelization)));
+            let blocks = scrypt.cost_parameter.saturating_mul(u64::from(scrypt.block_size));
+            let work = blocks.saturating_mul(u64::from(scrypt.parallelization));
             scrypt.cost_parameter.is_power_of_two()
-                && blocks.is_some_and(|blocks| blocks <= SCRYPT_BLOCKS_MAX)
-                && work.is_some_and(|work| work <= SCRYPT_WORK_MAX)
+                && blocks <= SCRYPT_BLOCKS_MAX
+                && work <= SCRYPT_WORK_MAX
         }
         Kdf::Pbkdf2(pbkdf2) => {
             pbkdf2.iteration_count <= PBKDF2_ROUNDS_MAX && pbkdf2.prf != Pbkdf2Prf::HmacWithSha1
@@ -280,6 +279,7 @@ pub fn to_pem(
     passphrase: Option<&Passphrase>,
 ) -> Result<Zeroizing<String>, KeyFileError> {
     let bytes = Zeroizing::new(key.to_bytes());
+    // The key is an octet string in an octet string (RFC 8410, section 7).
     let inner = OctetStringRef::new(bytes.as_slice()).map_err(pkcs8::Error::from)?;
     let inner = Zeroizing::new(inner.to_der().map_err(pkcs8::Error::from)?);
     let algorithm = AlgorithmIdentifierRef { oid: ED25519, parameters: None };
@@ -288,7 +288,8 @@ pub fn to_pem(
     let (label, document) = match passphrase {
         None => (LABEL_PLAIN, SecretDocument::try_from(info)?),
         Some(passphrase) => {
-            let encrypted = info.encrypt_with_params(parameters()?, passphrase.as_bytes())?;
+            let encrypted =
+                info.encrypt_with_params(new_encryption_parameters()?, passphrase.as_bytes())?;
             (LABEL_ENCRYPTED, encrypted)
         }
     };
@@ -296,7 +297,7 @@ pub fn to_pem(
 }
 
 /// Returns encryption parameters with a fresh salt and IV.
-fn parameters() -> Result<Parameters, KeyFileError> {
+fn new_encryption_parameters() -> Result<Parameters, KeyFileError> {
     let salt: [u8; 16] = random()?;
     let kdf = ScryptParams {
         salt: Salt::new(salt).map_err(pkcs8::Error::from)?,
@@ -325,9 +326,11 @@ pub fn is_encrypted(path: &Path) -> Result<bool, KeyFileError> {
 
 /// Returns the sorted names of the `.key` files in a folder.
 pub fn names(folder: &Path) -> Result<Vec<String>, KeyFileError> {
-    let entries = unless_missing(fs::read_dir(folder)).map_err(at(folder))?.into_iter().flatten();
+    let entries =
+        unless_missing(fs::read_dir(folder)).map_err(file_error(folder))?.into_iter().flatten();
     let names = entries.filter_map(|entry| entry.ok()?.file_name().into_string().ok());
-    let is_key = |name: &String| Path::new(name).extension().is_some_and(|it| it == "key");
+    let is_key =
+        |name: &String| Path::new(name).extension().is_some_and(|extension| extension == "key");
     let mut names: Vec<String> = names.filter(is_key).collect();
     names.sort();
     Ok(names)
@@ -343,8 +346,8 @@ fn read_text(
     path: &Path,
     is_exposed: impl FnOnce(&fs::Metadata) -> bool,
 ) -> Result<Zeroizing<String>, KeyFileError> {
-    let file = File::open(path).map_err(at(path))?;
-    if is_exposed(&file.metadata().map_err(at(path))?) {
+    let file = File::open(path).map_err(file_error(path))?;
+    if is_exposed(&file.metadata().map_err(file_error(path))?) {
         return Err(KeyFileError::Exposed { path: path.to_owned() });
     }
 
@@ -353,9 +356,9 @@ fn read_text(
         Err(error) if error.kind() == io::ErrorKind::InvalidData => {
             let message = "it is not UTF-8 text; restore it from a backup, or remove it \
                            if it can be created again, as a token can";
-            Err(at(path)(io::Error::new(error.kind(), message)))
+            Err(file_error(path)(io::Error::new(error.kind(), message)))
         }
-        read => read.map(|_| text).map_err(at(path)),
+        read => read.map(|_| text).map_err(file_error(path)),
     }
 }
 
@@ -365,7 +368,7 @@ fn is_exposed(metadata: &fs::Metadata) -> bool {
 
 /// Writes a file atomically and durably.
 pub fn write(path: &Path, bytes: &[u8], mode: u32) -> Result<(), KeyFileError> {
-    atomic_file::replace_as(path, bytes, mode).map_err(at(path))
+    atomic_file::replace_as(path, bytes, mode).map_err(file_error(path))
 }
 
 /// Writes a key to a new file, for storage outside the data folder. Never overwrites.
@@ -375,10 +378,10 @@ pub fn write_new(path: &Path, text: &str) -> Result<(), KeyFileError> {
         io::ErrorKind::AlreadyExists => KeyFileError::Exists { path: path.to_owned() },
         _ => KeyFileError::File { path: path.to_owned(), source },
     })?;
-    file.write_all(text.as_bytes()).and_then(|()| file.sync_all()).map_err(at(path))
+    file.write_all(text.as_bytes()).and_then(|()| file.sync_all()).map_err(file_error(path))
 }
 
-fn at(path: &Path) -> impl FnOnce(io::Error) -> KeyFileError {
+fn file_error(path: &Path) -> impl FnOnce(io::Error) -> KeyFileError {
     move |source| KeyFileError::File { path: path.to_owned(), source }
 }
 

@@ -187,7 +187,7 @@ impl Tokens {
     /// Returns a token's creator, as named in the audit log, unless that was the operator.
     pub fn made_by(&self, name: &str) -> Option<String> {
         let stored = self.inner.stored.read();
-        stored.iter().find(|one| one.name == name)?.made_by.clone()
+        stored.iter().find(|token| token.name == name)?.made_by.clone()
     }
 
     /// Returns the latest expiry date of a token that `creator` makes now, if there is a limit.
@@ -212,7 +212,7 @@ impl Tokens {
         }
         self.change(|stored| {
             let names = names_of_user(stored, user);
-            stored.retain(|one| !names.contains(&one.name));
+            stored.retain(|token| !names.contains(&token.name));
             Ok(names)
         })
     }
@@ -232,11 +232,11 @@ impl Tokens {
     }
 
     fn valid(&self, hash: &blake3::Hash, now: Timestamp) -> Option<StoredToken> {
-        let found = self.inner.stored.read().iter().find(|one| one.hash == *hash)?.clone();
-        if found.until.is_some() {
-            log_unsaved_use(self.inner.uses.record(&found.name, now));
+        let token = self.inner.stored.read().iter().find(|token| token.hash == *hash)?.clone();
+        if token.until.is_some() {
+            log_unsaved_use(self.inner.uses.record(&token.name, now));
         }
-        (!found.has_ended(now) && !self.is_disabled(&found.name)).then_some(found)
+        (!token.has_ended(now) && !self.is_disabled(&token.name)).then_some(token)
     }
 
     /// Returns the tokens that have an expiry date and have been presented.
@@ -251,7 +251,7 @@ impl Tokens {
     /// Returns the dataset that a token is limited to.
     #[doc(hidden)]
     pub fn dataset_of(&self, name: &str) -> Option<EntityId> {
-        self.inner.stored.read().iter().find(|one| one.name == name)?.dataset
+        self.inner.stored.read().iter().find(|token| token.name == name)?.dataset
     }
 
     /// Returns whether a token is disabled, because the node has gone back in time.
@@ -263,14 +263,18 @@ impl Tokens {
     /// Returns whether the token with this hash is disabled.
     #[doc(hidden)]
     pub fn has_disabled(&self, hash: &blake3::Hash) -> bool {
-        self.inner.stored.read().iter().any(|one| one.hash == *hash && self.is_disabled(&one.name))
+        self.inner
+            .stored
+            .read()
+            .iter()
+            .any(|token| token.hash == *hash && self.is_disabled(&token.name))
     }
 
     /// Makes a disabled token valid again.
     #[doc(hidden)]
     pub fn enable(&self, name: &str, now: Timestamp) -> Result<NamedToken, TokenFault> {
         let _changing = self.inner.changing.lock();
-        let found = self.read().into_iter().find(|one| one.name == name);
+        let found = self.read().into_iter().find(|token| token.name == name);
         let token = found.ok_or_else(|| TokenFault::NotFound(name.to_owned()))?;
         self.release(name)?;
         Ok(token.named(now))
@@ -286,7 +290,7 @@ impl Tokens {
 
     /// Lists all tokens by name, including expired ones.
     pub fn list(&self, now: Timestamp) -> TokenList {
-        let mut tokens: Vec<_> = self.read().iter().map(|one| one.named(now)).collect();
+        let mut tokens: Vec<_> = self.read().iter().map(|token| token.named(now)).collect();
         tokens.sort_by(|a, b| a.name.cmp(&b.name));
         TokenList { tokens }
     }
@@ -321,42 +325,35 @@ impl Tokens {
         now: Timestamp,
     ) -> Result<MadeToken, TokenFault> {
         let made_by = (creator != Actor::Operator).then(|| creator.to_string());
-        let name = new.name.trim().to_owned();
-        let is_shown = |c: char| c.is_alphanumeric() || " -_.@".contains(c);
-        let is_short = (1..=NAME_CHARS_MAX).contains(&name.chars().count());
-        if !is_short || !name.chars().all(is_shown) || name.eq_ignore_ascii_case(OPERATOR) {
-            return Err(TokenFault::BadName);
-        }
-
-        let until = new.until.filter(|day| !day.is_empty()).map(|typed| {
-            let day = Day::from_typed(&typed).map(|day| day.to_string());
-            day.filter(|day| !is_over(day, now))
-                .ok_or_else(|| TokenFault::BadEnd(typed.chars().take(NAME_CHARS_MAX).collect()))
-        });
-        let until = until.transpose()?;
+        let name = validated_name(&new.name)?;
+        let until = match new.until {
+            Some(typed) if !typed.is_empty() => Some(validated_expiry(&typed, now)?),
+            _ => None,
+        };
 
         let prefix = if dataset.is_some() { TokenScope::SECRET_PREFIX } else { "" };
         let token = format!("{prefix}{}", HEXLOWER.encode(&random_bytes::<32>()?));
         let hash = blake3::hash(token.as_bytes());
         let named = self.change(|stored| {
             // The creator's token may have been revoked since the request began.
-            if let Actor::Token(own) = creator
-                && !stored.iter().any(|other| other.name == own)
+            if let Actor::Token(creator_name) = creator
+                && !stored.iter().any(|other| other.name == creator_name)
             {
-                return Err(TokenFault::NotFound(own.to_owned()));
+                return Err(TokenFault::NotFound(creator_name.to_owned()));
             }
 
+            // The earlier of the requested date and the creator's limit applies.
             let until = until.into_iter().chain(latest_expiry(stored, creator, now)).min();
-            let made =
+            let new_token =
                 StoredToken { name, role: new.role, made_at: now, until, made_by, dataset, hash };
-            let named = made.named(now);
-            if stored.iter().any(|other| other.name == made.name) {
-                return Err(TokenFault::Known(made.name));
+            let named = new_token.named(now);
+            if stored.iter().any(|other| other.name == new_token.name) {
+                return Err(TokenFault::Known(new_token.name));
             }
             if stored.len() >= TOKENS_MAX {
                 return Err(TokenFault::TooMany);
             }
-            stored.push(made);
+            stored.push(new_token);
             Ok(named)
         })?;
         Ok(MadeToken { token, named })
@@ -406,10 +403,10 @@ impl Tokens {
         log_unsaved_use(
             self.inner.uses.retain(|name| stored.iter().any(|token| token.name == name)),
         );
-        let mut gone = self.inner.disabled.read().clone();
-        gone.retain(|name| stored.iter().all(|token| token.name != *name));
+        let mut disabled_and_revoked = self.inner.disabled.read().clone();
+        disabled_and_revoked.retain(|name| stored.iter().all(|token| token.name != *name));
         *self.inner.stored.write() = stored;
-        gone.iter().try_for_each(|name| self.release(name))?;
+        disabled_and_revoked.iter().try_for_each(|name| self.release(name))?;
         Ok(changed)
     }
 }
@@ -430,6 +427,24 @@ impl StoredToken {
     }
 }
 
+fn validated_name(typed: &str) -> Result<String, TokenFault> {
+    let name = typed.trim();
+    let is_allowed = |c: char| c.is_alphanumeric() || " -_.@".contains(c);
+    let has_valid_length = (1..=NAME_CHARS_MAX).contains(&name.chars().count());
+    if !has_valid_length || !name.chars().all(is_allowed) || name.eq_ignore_ascii_case(OPERATOR) {
+        return Err(TokenFault::BadName);
+    }
+    Ok(name.to_owned())
+}
+
+/// Returns a typed date in its ISO form, unless it is invalid or has passed.
+fn validated_expiry(typed: &str, now: Timestamp) -> Result<String, TokenFault> {
+    match Day::from_typed(typed).map(|day| day.to_string()) {
+        Some(day) if !is_over(&day, now) => Ok(day),
+        _ => Err(TokenFault::BadEnd(typed.chars().take(NAME_CHARS_MAX).collect())),
+    }
+}
+
 /// A full disk must not lock anybody out, and is a problem of its own.
 fn log_unsaved_use(saved: io::Result<()>) {
     if let Err(error) = saved {
@@ -440,7 +455,7 @@ fn log_unsaved_use(saved: io::Result<()>) {
 /// Returns an actor, its creator if it is a token, that creator's creator, and so on.
 fn lineage<'a>(tokens: &'a [StoredToken], actor: Actor<'a>) -> impl Iterator<Item = Actor<'a>> {
     let creator = move |actor: &Actor<'a>| {
-        let token = tokens.iter().find(|one| Actor::Token(&one.name) == *actor)?;
+        let token = tokens.iter().find(|token| Actor::Token(&token.name) == *actor)?;
         token.made_by.as_deref().map(Actor::parse)
     };
     // An edited file could have a cycle.
@@ -449,22 +464,26 @@ fn lineage<'a>(tokens: &'a [StoredToken], actor: Actor<'a>) -> impl Iterator<Ite
 
 /// Returns the work account that an actor is, or that its token stems from.
 fn work_account<'a>(tokens: &'a [StoredToken], actor: Actor<'a>) -> Option<Actor<'a>> {
-    lineage(tokens, actor).find(|one| matches!(one, Actor::Person { .. }))
+    lineage(tokens, actor).find(|ancestor| matches!(ancestor, Actor::Person { .. }))
 }
 
 fn latest_expiry(tokens: &[StoredToken], creator: Actor<'_>, now: Timestamp) -> Option<String> {
     work_account(tokens, creator)?;
-    let own = tokens.iter().find(|one| Actor::Token(&one.name) == creator);
+    let creating_token = tokens.iter().find(|token| Actor::Token(&token.name) == creator);
     let limit = Day::of(now.after(ACCOUNT_TOKEN_LIFETIME_MAX)).to_string();
-    own.and_then(|own| own.until.clone()).into_iter().chain([limit]).min()
+    creating_token
+        .and_then(|creating_token| creating_token.until.clone())
+        .into_iter()
+        .chain([limit])
+        .min()
 }
 
 fn names_of_user(tokens: &[StoredToken], user: Actor<'_>) -> Vec<String> {
     let id = user.id();
-    let own = tokens
+    let users_tokens = tokens
         .iter()
-        .filter(|one| lineage(tokens, Actor::Token(&one.name)).any(|actor| actor.id() == id));
-    let mut names: Vec<String> = own.map(|one| one.name.clone()).collect();
+        .filter(|token| lineage(tokens, Actor::Token(&token.name)).any(|actor| actor.id() == id));
+    let mut names: Vec<String> = users_tokens.map(|token| token.name.clone()).collect();
     names.sort();
     names
 }

@@ -75,21 +75,23 @@ pub enum Reach {
 impl Reach {
     /// Returns the widest reach among multiaddresses, judged by their form alone.
     pub fn of(peers: &[String]) -> Self {
-        let reach_of = |peer: &String| {
-            let host = peer.split('/').nth(2).unwrap_or_default();
-            let is_public_name = || {
-                let top = host.trim_end_matches('.').rsplit_once('.');
-                top.is_some_and(|(_, top)| !["local", "internal", "lan"].contains(&top))
-            };
-            if dela_p2p::stays_on_this_machine(peer) {
-                Self::Machine
-            } else if host.parse().ok().map_or_else(is_public_name, is_public) {
-                Self::Internet
-            } else {
-                Self::Network
-            }
+        peers.iter().map(|peer| Self::of_address(peer)).max().unwrap_or(Self::Nowhere)
+    }
+
+    fn of_address(multiaddress: &str) -> Self {
+        if dela_p2p::stays_on_this_machine(multiaddress) {
+            return Self::Machine;
+        }
+
+        // A multiaddress begins with `/PROTOCOL/HOST`.
+        let host = multiaddress.split('/').nth(2).unwrap_or_default();
+        let is_public_host = if let Ok(address) = host.parse() {
+            is_public(address)
+        } else {
+            let top_level = host.trim_end_matches('.').rsplit_once('.').map(|(_, label)| label);
+            top_level.is_some_and(|label| !["local", "internal", "lan"].contains(&label))
         };
-        peers.iter().map(reach_of).max().unwrap_or(Self::Nowhere)
+        if is_public_host { Self::Internet } else { Self::Network }
     }
 }
 
@@ -115,12 +117,13 @@ impl Invitation {
     }
 
     /// Reads exactly one invitation, without its scheme.
-    pub(super) fn decode(rest: &str) -> Result<Self, InvitationError> {
-        if rest.len() > BYTES_MAX {
+    pub(super) fn decode(text: &str) -> Result<Self, InvitationError> {
+        if text.len() > BYTES_MAX {
             return Err(InvitationError::Missing);
         }
 
-        let (federation, query) = rest.split_once('?').unwrap_or((rest, ""));
+        let (federation, query) = text.split_once('?').unwrap_or((text, ""));
+        // Parsing it as a query decodes its percent escapes.
         let federation = parse(federation.as_bytes()).next().map(|(name, _)| name.into_owned());
         let federation = federation.filter(|name| is_name(name)).ok_or(InvitationError::Missing)?;
         let is_hexadecimal = federation.bytes().all(|byte| byte.is_ascii_hexdigit());
@@ -166,8 +169,8 @@ impl core::fmt::Display for Invitation {
         let query = query.finish().replace("%2F", "/");
         let federation = self.home.federation.to_string();
         let federation: String = byte_serialize(federation.as_bytes()).collect();
-        let mark = if query.is_empty() { "" } else { "?" };
-        write!(f, "{SCHEME}{federation}{mark}{query}")
+        let separator = if query.is_empty() { "" } else { "?" };
+        write!(f, "{SCHEME}{federation}{separator}{query}")
     }
 }
 

@@ -30,7 +30,7 @@ use dela_protocol::record::{Position, Record, RecordKind, Statement};
 use dela_protocol::store::Store as _;
 use dela_store::{Options, Reader, SledStore, StoreError};
 
-use super::{CurrentFederation, Membership, MembershipError, at};
+use super::{CurrentFederation, Membership, MembershipError, file_error};
 
 pub(crate) mod former;
 
@@ -104,14 +104,14 @@ pub fn prepare(
     federation: Membership,
     acts: &[Vec<u8>],
 ) -> Result<CurrentFederation, MembershipError> {
-    let place = if CurrentFederation::of(folder)?.is_some() {
-        let place = archive_folder(folder, &federation);
-        fs::create_dir_all(&place).map_err(at(&place))?;
-        place
+    let destination_folder = if CurrentFederation::of(folder)?.is_some() {
+        let destination_folder = archive_folder(folder, &federation);
+        fs::create_dir_all(&destination_folder).map_err(file_error(&destination_folder))?;
+        destination_folder
     } else {
         folder.to_owned()
     };
-    SledStore::begin_acts(&place.join(HIGH_WATER), acts)?;
+    SledStore::begin_acts(&destination_folder.join(HIGH_WATER), acts)?;
     Ok(CurrentFederation::new(federation))
 }
 
@@ -122,43 +122,58 @@ pub(super) fn destination(folder: &Path) -> Result<Option<CurrentFederation>, Me
 
 /// Carries out a scheduled move, if there is one. The store must not be open.
 pub fn carry_out(folder: &Path) -> Result<(), MembershipError> {
-    let mark = folder.join(MOVING);
-    let Some(to) = CurrentFederation::read(&mark)? else { return Ok(()) };
-    let _held = dela_store::hold(&folder.join(data_folder::STORE))?;
-    if let Some(from) =
-        CurrentFederation::of(folder)?.filter(|from| from.federation != to.federation)
+    let marker_file = folder.join(MOVING);
+    let Some(to) = CurrentFederation::read(&marker_file)? else { return Ok(()) };
+    let _store_lock = dela_store::hold(&folder.join(data_folder::STORE))?;
+    if let Some(from) = CurrentFederation::of(folder)?
+        && from.federation != to.federation
     {
-        // If an earlier move is still pending, its source remains the one to carry records from.
-        if Carry::pending(folder)?.is_none() {
-            CurrentFederation::new(from.federation.clone()).write(&folder.join(CARRY))?;
-        }
-        let left = archive_folder(folder, &from.federation);
-        move_parts(folder, &left)?;
-        former::record(&left, &from).map_err(at(&left))?;
-        let replicas = folder.join(data_folder::REPLICAS);
-        if replicas.is_dir() {
-            empty(&replicas).map_err(at(&replicas))?;
-        }
+        archive_federation(folder, &from)?;
     }
-
     to.note(folder)?;
-    let back_from = archive_folder(folder, &to.federation);
-    move_parts(&back_from, folder)?;
-    drop(fs::remove_file(back_from.join(former::FILE_NAME)));
-    // This fails, as intended, if other files are left in it.
-    drop(fs::remove_dir(back_from));
+    restore_federation(folder, &to.federation)?;
 
     // A new mark records that nothing was published. Peers must confirm that before anything is
     // signed.
     SledStore::begin(&folder.join(HIGH_WATER), false)?;
-    if let Some(back) = Carry::pending(folder)?.filter(|carry| carry.from == to.federation) {
-        back.done();
+    if let Some(carry_from_here) =
+        Carry::pending(folder)?.filter(|carry| carry.from == to.federation)
+    {
+        carry_from_here.done();
     }
-    fs::remove_file(&mark).map_err(at(&mark))
+    fs::remove_file(&marker_file).map_err(file_error(&marker_file))
+}
+
+/// Moves the state of the federation that the node leaves to its archive, and deletes the replicas.
+fn archive_federation(folder: &Path, from: &CurrentFederation) -> Result<(), MembershipError> {
+    // If an earlier move is still pending, its source remains the one to carry records from.
+    if Carry::pending(folder)?.is_none() {
+        CurrentFederation::new(from.federation.clone()).write(&folder.join(CARRY))?;
+    }
+
+    let archive = archive_folder(folder, &from.federation);
+    move_parts(folder, &archive)?;
+    former::record(&archive, from).map_err(file_error(&archive))?;
+
+    let replicas = folder.join(data_folder::REPLICAS);
+    if replicas.is_dir() {
+        delete_replicas(&replicas).map_err(file_error(&replicas))?;
+    }
+    Ok(())
+}
+
+/// Moves a federation's state back from its archive, if the node has been there before.
+fn restore_federation(folder: &Path, federation: &Membership) -> Result<(), MembershipError> {
+    let archive = archive_folder(folder, federation);
+    move_parts(&archive, folder)?;
+    drop(fs::remove_file(archive.join(former::FILE_NAME)));
+    // This fails, as intended, if other files are left in it.
+    drop(fs::remove_dir(archive));
+    Ok(())
 }
 
 /// Deletes the content of a folder. The folder stays, because it may be a mount point or a link.
-fn empty(folder: &Path) -> io::Result<()> {
+fn delete_replicas(folder: &Path) -> io::Result<()> {
     for entry in fs::read_dir(folder)? {
         let entry = entry?;
         if entry.file_type()?.is_file() {
@@ -175,10 +190,10 @@ fn move_parts(from: &Path, to: &Path) -> Result<(), MembershipError> {
     if !from.is_dir() {
         return Ok(());
     }
-    fs::create_dir_all(to).map_err(at(to))?;
+    fs::create_dir_all(to).map_err(file_error(to))?;
     for part in federation_parts() {
         let here = from.join(&part);
-        transfer(&here, &to.join(&part)).map_err(at(&here))?;
+        transfer(&here, &to.join(&part)).map_err(file_error(&here))?;
     }
     Ok(())
 }
@@ -200,7 +215,7 @@ impl Carry {
         Ok(CurrentFederation::read(&mark)?.map(|home| Self {
             mark,
             store: archive_folder(folder, &home.federation),
-            since: home.peers.first().and_then(|line| position(line)),
+            since: home.peers.first().and_then(|line| parse_position(line)),
             from: home.federation,
         }))
     }
@@ -212,6 +227,7 @@ impl Carry {
             return Ok(());
         }
         let since = here.position_of(&agency).unwrap_or(Position::START);
+        // The file has the format of a federation, with the position in place of its peers.
         let line = format!("{} {}", since.epoch, since.seq);
         CurrentFederation { federation: self.from.clone(), peers: vec![line] }.write(&self.mark)?;
         self.since = Some(since);
@@ -235,44 +251,46 @@ impl Carry {
         let folder = self.store.join(data_folder::STORE);
         let options = Options::default();
         let opened = SledStore::open_with(&folder, &high_water, self.from.id(), options)?;
-        let there = opened.store.reader();
+        let former = opened.store.reader();
         let published = opened.store.high_water()?.published;
-        let held = there.position_of(&agency).unwrap_or(Position::START);
-        if opened.set_aside.is_some() || held < published {
-            let marker = self.mark.with_file_name(INCOMPLETE);
-            let marked = dela_os::atomic_file::replace(&marker, &[]);
-            marked.map_err(|error| StoreError::io(&marker, error))?;
+        let stored = former.position_of(&agency).unwrap_or(Position::START);
+        if opened.set_aside.is_some() || stored < published {
+            self.mark_incomplete()?;
         }
 
-        let since = self.since.unwrap_or(Position::START);
+        // Records that were signed here after the arrival are left as they are.
+        let arrival = self.since.unwrap_or(Position::START);
         let profile = profile_iri(&agency);
+        let carried = |record: &Record| {
+            carried_statement(record).filter(|statement| statement.iri != profile)
+        };
+
         let mut statements = Vec::new();
-        for record in there.records(&agency) {
-            let Some(statement) =
-                carried_statement(&record?).filter(|carried| carried.iri != profile)
-            else {
-                continue;
-            };
-            let newest = here.newest(&EntityId::of(&agency, &statement.iri))?;
-            if newest.is_none_or(|newest| newest.position() <= since) {
+        for record in former.records(&agency) {
+            let Some(statement) = carried(&record?) else { continue };
+            let newest_here = here.newest(&EntityId::of(&agency, &statement.iri))?;
+            if newest_here.is_none_or(|newest| newest.position() <= arrival) {
                 statements.push(statement);
             }
         }
 
         for record in here.records(&agency) {
             let record = record?;
-            let Some(statement) =
-                carried_statement(&record).filter(|carried| carried.iri != profile)
-            else {
-                continue;
-            };
-            let newest_there = there.newest(&EntityId::of(&agency, &statement.iri))?;
+            let Some(statement) = carried(&record) else { continue };
+            let newest_there = former.newest(&EntityId::of(&agency, &statement.iri))?;
             // Absence there proves nothing, because the record may never have been carried there.
-            if record.position() <= since && newest_there.is_some_and(|newest| !is_live(&newest)) {
+            let is_withdrawn_there = newest_there.is_some_and(|newest| !is_live(&newest));
+            if record.position() <= arrival && is_withdrawn_there {
                 statements.push(Statement::withdraw(&statement.iri, ""));
             }
         }
         Ok(statements)
+    }
+
+    /// Records that the former store lacks some of the agency's records.
+    fn mark_incomplete(&self) -> Result<(), StoreError> {
+        let marker = self.mark.with_file_name(INCOMPLETE);
+        dela_os::atomic_file::replace(&marker, &[]).map_err(|error| StoreError::io(&marker, error))
     }
 
     /// Records that the carry-over is complete.
@@ -297,7 +315,7 @@ fn carried_statement(record: &Record) -> Option<Statement> {
     Some(Statement { iri, kind: record.kind(), body: record.body().to_vec() })
 }
 
-fn position(line: &str) -> Option<Position> {
+fn parse_position(line: &str) -> Option<Position> {
     let (epoch, seq) = line.split_once(' ')?;
     Some(Position { epoch: epoch.parse().ok()?, seq: seq.parse().ok()? })
 }

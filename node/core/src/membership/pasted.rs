@@ -41,14 +41,16 @@ pub(super) fn find(text: &str) -> Result<Invitation, InvitationError> {
     }
 
     let text = unescape(text);
-    let bare = text.trim().strip_prefix(SCHEME).filter(|rest| {
-        !rest.contains(char::is_whitespace) && rest.ends_with(char::is_alphanumeric)
-    });
-    if let Some(rest) = bare {
+    // A text that is nothing but an invitation needs no search.
+    if let Some(rest) = text.trim().strip_prefix(SCHEME)
+        && !rest.contains(char::is_whitespace)
+        && rest.ends_with(char::is_alphanumeric)
+    {
         return Invitation::decode(rest);
     }
 
     match Joined::new(&text).search() {
+        // A link may have the invitation percent-encoded in one of its parameters.
         Err(InvitationError::Missing) => Joined::new(&url_parameters(&text)).search(),
         found => found,
     }
@@ -62,11 +64,12 @@ fn unescape(text: &str) -> String {
 
 /// Returns the decoded parameter values of the URLs in a text, one to a paragraph.
 fn url_parameters(text: &str) -> String {
-    let line = |line: &str| match line.trim_start_matches(['>', ' ']).trim_end() {
+    // Wrapped lines are joined without their quotation marks. An empty line separates URLs.
+    let unquote = |line: &str| match line.trim_start_matches(['>', ' ']).trim_end() {
         "" => " ".to_owned(),
         line => line.to_owned(),
     };
-    let unwrapped: String = text.lines().map(line).collect();
+    let unwrapped: String = text.lines().map(unquote).collect();
     let pairs = unwrapped.split_whitespace().flat_map(|url| form_urlencoded::parse(url.as_bytes()));
     let values: Vec<_> =
         pairs.map(|(key, value)| if value.is_empty() { key } else { value }).collect();
@@ -108,37 +111,31 @@ impl Joined {
         let lower = self.text.to_ascii_lowercase();
         let starts: Vec<usize> =
             lower.match_indices(SCHEME).map(|(at, _)| at).take(CANDIDATES_MAX).collect();
-        let limits = starts.iter().copied().skip(1).chain([self.text.len()]);
+        let next_starts = starts.iter().copied().skip(1).chain([self.text.len()]);
 
         let mut certain = Vec::new();
         let mut possible = Vec::new();
-        let mut failure = None;
-        for (start, limit) in starts.iter().copied().zip(limits) {
+        let mut first_failure = None;
+        for (start, next_start) in starts.iter().copied().zip(next_starts) {
             // The IRIs of datasets and agencies begin with `urn:dela:`.
             if self.slice(0, start).ends_with("urn:") {
                 continue;
             }
-            match self.read(start + SCHEME.len(), limit) {
-                Ok(found) if is_certain(&found) => certain.push(found),
-                Ok(found) if self.is_word_at(start) => possible.push(found),
+            match self.read(start + SCHEME.len(), next_start) {
+                Ok(invitation) if is_certain(&invitation) => certain.push(invitation),
+                Ok(invitation) if self.is_word_at(start) => possible.push(invitation),
                 Ok(_) | Err(InvitationError::Missing) => {}
-                Err(error) => failure = failure.or(Some(error)),
+                Err(error) => first_failure = first_failure.or(Some(error)),
             }
         }
 
-        let found = match failure {
-            _ if !certain.is_empty() => certain,
-            Some(error) => return Err(error),
-            None => possible,
-        };
-        let mut neighbours = found.iter().zip(found.iter().skip(1));
-        if neighbours.any(|(first, next)| first.home.federation != next.home.federation) {
-            return Err(InvitationError::Several);
+        if !certain.is_empty() {
+            return only_federation(certain);
         }
-        found
-            .into_iter()
-            .max_by_key(|invitation| invitation.home.peers.len())
-            .ok_or(InvitationError::Missing)
+        match first_failure {
+            Some(error) => Err(error),
+            None => only_federation(possible),
+        }
     }
 
     /// Returns whether the scheme begins a word and is attached to the next one. In Swedish prose,
@@ -153,56 +150,74 @@ impl Joined {
 
     /// Reads the invitation that follows a scheme, and decides at which gap it ends.
     fn read(&self, from: usize, limit: usize) -> Result<Invitation, InvitationError> {
-        let run = self.slice(from, limit);
-        let run = run.split(|c| DELIMITERS.contains(c)).next().unwrap_or_default();
-        let stop = from + run.len();
-        let inside = self.gaps.iter().map(|(at, _)| *at).filter(|at| (from + 1..stop).contains(at));
-        let ends: Vec<usize> = inside.chain([stop]).collect();
+        let candidate = self.slice(from, limit);
+        let candidate = candidate.split(|c| DELIMITERS.contains(c)).next().unwrap_or_default();
+        let delimiter_at = from + candidate.len();
+        // The invitation may end at any gap, or at the first delimiter.
+        let inner_gaps =
+            self.gaps.iter().map(|(at, _)| *at).filter(|at| (from + 1..delimiter_at).contains(at));
+        let possible_ends: Vec<usize> = inner_gaps.chain([delimiter_at]).collect();
 
-        let after_last = |mark: &str| run.rfind(mark).map(|at| from + at + mark.len());
+        let after_last = |mark: &str| candidate.rfind(mark).map(|at| from + at + mark.len());
         let decode = |end: usize| {
             Invitation::decode(self.slice(from, end).trim_end_matches(['.', ':', '!', '?']))
         };
         let Some(last_peer) = after_last("peer=") else {
-            let least = after_last("?name=").unwrap_or(from);
-            return decode(self.end_without_address(from, least, &ends));
+            let earliest_end = after_last("?name=").unwrap_or(from);
+            return decode(self.end_without_address(from, earliest_end, &possible_ends));
         };
 
         // Prose makes an address invalid, so the longest valid reading is the whole invitation.
-        let least =
+        let earliest_end =
             ["/p2p/", "/tcp/"].into_iter().filter_map(after_last).fold(last_peer, usize::max);
-        let mut ends = ends.into_iter().filter(|end| *end >= least);
-        let shortest = decode(ends.next().unwrap_or(stop));
-        let longer = ends.filter(|end| end - last_peer <= ADDRESS_BYTES_MAX);
-        longer.rev().map(decode).find(Result::is_ok).unwrap_or(shortest)
+        let mut possible_ends = possible_ends.into_iter().filter(|end| *end >= earliest_end);
+        let shortest = decode(possible_ends.next().unwrap_or(delimiter_at));
+        let longer_ends = possible_ends.filter(|end| end - last_peer <= ADDRESS_BYTES_MAX);
+        longer_ends.rev().map(decode).find(Result::is_ok).unwrap_or(shortest)
     }
 
-    /// Returns the end of an invitation that ends in an id or a name, at `least` or later.
-    fn end_without_address(&self, from: usize, least: usize, ends: &[usize]) -> usize {
-        let continues = |end: usize, next: usize| {
-            let so_far = self.slice(from, end);
-            let word = self.slice(end, next);
-            let is_hexadecimal = |text: &str| text.bytes().all(|byte| byte.is_ascii_hexdigit());
-            if is_hexadecimal(so_far) && so_far.len() == ID_DIGITS {
-                return false;
-            }
-            let is_whole_line = self.gap_at(end) == Gap::Line && self.gap_at(next) != Gap::Space;
-            let is_prose = word.contains(':')
-                || (word.starts_with(char::is_uppercase) && !word.contains(['+', '%']));
-            let is_in_id = is_hexadecimal(so_far) && is_hexadecimal(word);
-            next - from <= BYTES_MAX && (is_in_id || (is_whole_line && !is_prose))
-        };
-
-        let mut ends = ends.iter().copied().filter(|end| *end >= least);
-        let mut end = ends.next().unwrap_or(least);
+    /// Returns the end of an invitation that ends in an id or a name, at `earliest_end` or later.
+    fn end_without_address(&self, from: usize, earliest_end: usize, ends: &[usize]) -> usize {
+        let mut ends = ends.iter().copied().filter(|end| *end >= earliest_end);
+        let mut end = ends.next().unwrap_or(earliest_end);
         for next in ends {
-            if !continues(end, next) {
+            if !self.continues_over_gap(from, end, next) {
                 break;
             }
             end = next;
         }
         end
     }
+
+    /// Returns whether an invitation that begins at `start` includes the word between two gaps.
+    fn continues_over_gap(&self, start: usize, gap: usize, next_gap: usize) -> bool {
+        let so_far = self.slice(start, gap);
+        let word = self.slice(gap, next_gap);
+        let is_hexadecimal = |text: &str| text.bytes().all(|byte| byte.is_ascii_hexdigit());
+        let is_complete_id = is_hexadecimal(so_far) && so_far.len() == ID_DIGITS;
+        if is_complete_id || next_gap - start > BYTES_MAX {
+            return false;
+        }
+
+        // A wrapped invitation continues with more digits, or with a line that has no spaces.
+        let continues_id = is_hexadecimal(so_far) && is_hexadecimal(word);
+        let is_whole_line = self.gap_at(gap) == Gap::Line && self.gap_at(next_gap) != Gap::Space;
+        let is_prose = word.contains(':')
+            || (word.starts_with(char::is_uppercase) && !word.contains(['+', '%']));
+        continues_id || (is_whole_line && !is_prose)
+    }
+}
+
+/// Returns the invitation with the most peers, unless they are to different federations.
+fn only_federation(invitations: Vec<Invitation>) -> Result<Invitation, InvitationError> {
+    let mut neighbours = invitations.array_windows();
+    if neighbours.any(|[first, next]| first.home.federation != next.home.federation) {
+        return Err(InvitationError::Several);
+    }
+    invitations
+        .into_iter()
+        .max_by_key(|invitation| invitation.home.peers.len())
+        .ok_or(InvitationError::Missing)
 }
 
 /// Returns whether an invitation has a part that prose cannot produce by accident.

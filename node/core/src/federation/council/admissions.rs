@@ -24,12 +24,44 @@ use crate::tasks::spawn_blocking;
 pub(super) const DOMAIN_CHECKS_MAX: usize = 16;
 
 /// Returns the name and the organisation number on a card, without case and punctuation.
-pub(super) fn marks(card: &Card) -> impl Iterator<Item = String> {
+pub(super) fn identity_marks(card: &Card) -> impl Iterator<Item = String> {
     let statement = card.statement();
     [&statement.name, &statement.organisation_number]
         .into_iter()
-        .map(|it| names::fold(it))
-        .filter(|it| !it.is_empty())
+        .map(|text| names::fold(text))
+        .filter(|text| !text.is_empty())
+}
+
+/// Finds the agencies that some ids or id prefixes mean. Returns the applicants among them, and adds
+/// the members to `members`.
+fn find_named_applicants(
+    federation: &Federation,
+    applicants: &BTreeMap<AgencyId, Card>,
+    texts: &[String],
+    members: &mut Vec<AgencyId>,
+) -> Result<Vec<AgencyId>, CouncilError> {
+    let candidates: Vec<AgencyId> =
+        applicants.keys().chain(federation.members().map(|(id, _)| id)).copied().collect();
+
+    let mut named = Vec::new();
+    for text in texts {
+        let agency = match text.parse::<AgencyId>() {
+            Ok(id) if candidates.contains(&id) => id,
+            _ => find_by_prefix("applicant", text, candidates.clone())?,
+        };
+        match federation.member(&agency) {
+            None => named.push(agency),
+            Some(member) if member.standing == Standing::Member => members.push(agency),
+            Some(member) => {
+                let name = member.card.statement().name.clone();
+                return Err(CouncilError::SoAlready(
+                    name,
+                    "a suspended or former member: admit it on its own",
+                ));
+            }
+        }
+    }
+    Ok(named)
 }
 
 impl Council {
@@ -41,32 +73,41 @@ impl Council {
         dry_run: bool,
         now: Timestamp,
     ) -> Result<Admissions, CouncilError> {
-        if !dry_run
-            && self.index.live_federation().open_motions().any(|motion| motion.admitted().is_some())
-        {
+        if !dry_run && self.has_open_admissions() {
             self.ensure_has_acts().await?;
         }
 
         let _turn = self.acting.lock().await;
         let council = self.clone();
-        let (result, acts) = spawn_blocking(move || {
-            let federation = council.index.live_federation();
-            let mut result = Admissions::default();
-            let cards = council.select(&federation, &new, &mut result)?;
-            let (ids, acts) = council.sign_admissions(&federation, cards, &new.reason, now)?;
-
-            let after = preview(&federation, &acts)?;
-            let states: Vec<_> = ids.iter().filter_map(|id| after.motion(id)).collect();
-            result.motions = report::motions(&after, &states);
-            result.motions.sort_by(|one, other| one.name.cmp(&other.name));
-            Ok::<_, CouncilError>((result, acts))
-        })
-        .await??;
+        let (result, acts) =
+            spawn_blocking(move || council.prepare_admissions(&new, now)).await??;
 
         if !dry_run {
-            self.take(&acts).await?;
+            self.submit_all_or_none(&acts).await?;
         }
         Ok(result)
+    }
+
+    fn has_open_admissions(&self) -> bool {
+        self.index.live_federation().open_motions().any(|motion| motion.admitted().is_some())
+    }
+
+    /// Signs the acts that support the applicants, and previews their result. Nothing is submitted.
+    fn prepare_admissions(
+        &self,
+        new: &NewAdmissions,
+        now: Timestamp,
+    ) -> Result<(Admissions, Vec<Act>), CouncilError> {
+        let federation = self.index.live_federation();
+        let mut result = Admissions::default();
+        let cards = self.select_applicants(&federation, new, &mut result)?;
+        let (motion_ids, acts) = self.sign_admissions(&federation, cards, &new.reason, now)?;
+
+        let after = preview(&federation, &acts)?;
+        let states: Vec<_> = motion_ids.iter().filter_map(|id| after.motion(id)).collect();
+        result.motions = report::motions(&after, &states);
+        result.motions.sort_by(|motion, other| motion.name.cmp(&other.name));
+        Ok((result, acts))
     }
 
     /// Checks the domains of these applicants or members. One without a valid domain is skipped.
@@ -93,24 +134,27 @@ impl Council {
     /// Returns the applicants that the council has refused or voted down, or this seat opposes.
     pub(super) fn opposed(&self, federation: &Federation) -> Vec<AgencyId> {
         let key = self.council_key().public();
-        let opposed = federation.motions().into_iter().filter_map(|state| {
-            let has_signed = |is_for| federation.signed_at(state.motion, &key, is_for).is_some();
+        let mut opposed = Vec::new();
+        for state in federation.motions() {
+            let has_voted_for = federation.signed_at(state.motion, &key, true).is_some();
+            let has_voted_against = federation.signed_at(state.motion, &key, false).is_some();
+
             if let Some(card) = state.motion.admitted() {
                 let possible_votes =
                     state.council.statement().seats.len() - state.seats_against.len();
                 let is_voted_down = possible_votes < state.needed;
-                return (has_signed(false) || is_voted_down).then(|| card.id());
-            }
-
-            let is_binding =
-                state.seats_for.len() >= state.needed || (has_signed(true) && !has_signed(false));
-            if is_binding {
-                federation.refused_by(&state.motion.statement().decision)
+                if has_voted_against || is_voted_down {
+                    opposed.push(card.id());
+                }
             } else {
-                None
+                // A refusal counts once it has passed, and earlier for a seat that supports it.
+                let has_passed = state.seats_for.len() >= state.needed;
+                if has_passed || (has_voted_for && !has_voted_against) {
+                    opposed.extend(federation.refused_by(&state.motion.statement().decision));
+                }
             }
-        });
-        opposed.collect()
+        }
+        opposed
     }
 
     /// Returns each applicant that has the name or the number of a member, a former member or another
@@ -120,15 +164,16 @@ impl Council {
         let opposed = self.opposed(federation);
         let waiting = applicants.values().filter(|card| !opposed.contains(&card.id()));
 
-        let mut holders: BTreeMap<String, Vec<AgencyId>> = BTreeMap::new();
+        let mut agencies_by_mark: BTreeMap<String, Vec<AgencyId>> = BTreeMap::new();
         for card in federation.members().map(|(_, member)| &member.card).chain(waiting) {
-            for mark in marks(card) {
-                holders.entry(mark).or_default().push(card.id());
+            for mark in identity_marks(card) {
+                agencies_by_mark.entry(mark).or_default().push(card.id());
             }
         }
 
         let duplicate_of = |card: &Card| {
-            let mut with_same_mark = marks(card).filter_map(|mark| holders.get(&mark)).flatten();
+            let mut with_same_mark =
+                identity_marks(card).filter_map(|mark| agencies_by_mark.get(&mark)).flatten();
             with_same_mark.find(|id| **id != card.id()).copied()
         };
         applicants.values().filter_map(|card| Some((card.id(), duplicate_of(card)?))).collect()
@@ -142,7 +187,7 @@ impl Council {
 
     /// Returns the cards of the applicants to admit. Adds existing members and suspected duplicates
     /// to `result`.
-    fn select(
+    fn select_applicants(
         &self,
         federation: &Federation,
         new: &NewAdmissions,
@@ -154,26 +199,8 @@ impl Council {
         }
 
         let mut applicants = self.applicants(federation);
-        let candidates: Vec<AgencyId> =
-            applicants.keys().chain(federation.members().map(|(id, _)| id)).copied().collect();
-        let mut named = Vec::new();
-        for text in &new.agencies {
-            let agency = match text.parse::<AgencyId>() {
-                Ok(id) if candidates.contains(&id) => id,
-                _ => find_by_prefix("applicant", text, candidates.clone())?,
-            };
-            match federation.member(&agency) {
-                None => named.push(agency),
-                Some(member) if member.standing == Standing::Member => result.members.push(agency),
-                Some(member) => {
-                    let name = member.card.statement().name.clone();
-                    return Err(CouncilError::SoAlready(
-                        name,
-                        "a suspended or former member: admit it on its own",
-                    ));
-                }
-            }
-        }
+        let named =
+            find_named_applicants(federation, &applicants, &new.agencies, &mut result.members)?;
 
         // An opposed applicant, or a suspected duplicate, is admitted only if it is named.
         let opposed = self.opposed(federation);

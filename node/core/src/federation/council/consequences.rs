@@ -8,7 +8,7 @@ use dela_protocol::record::RecordKind;
 use dela_protocol::specification::SpecificationBody;
 use dela_tables::Sentence;
 
-use super::admissions::marks;
+use super::admissions::identity_marks;
 use super::{Council, CouncilError, own_card};
 use crate::query::IndexError;
 
@@ -22,14 +22,14 @@ impl Council {
 
         Ok(match (motion.kind, motion.agency) {
             (MotionKind::Revoke, Some(agency)) => {
-                let mut warnings = Vec::from_iter(self.files_end(agency, &motion.name)?);
+                let mut warnings = Vec::from_iter(self.lost_files_warning(agency, &motion.name)?);
                 warnings.extend(self.index.dependants(&agency)?);
                 warnings
             }
             (MotionKind::Admit, Some(agency)) => self
-                .standing_after(agency, motion)
+                .readmission_warning(agency, motion)
                 .into_iter()
-                .chain(self.has_double(agency))
+                .chain(self.duplicate_warning(agency))
                 .collect(),
             _ => Vec::new(),
         })
@@ -39,11 +39,11 @@ impl Council {
     #[doc(hidden)]
     pub fn consequences_of_resigning(&self) -> Result<Vec<Sentence>, CouncilError> {
         let mut warnings = self.index.dependants(&self.index.own())?;
-        warnings.extend(self.redirects_end()?);
+        warnings.extend(self.lost_redirects_warning()?);
         Ok(warnings)
     }
 
-    fn redirects_end(&self) -> Result<Option<Sentence>, IndexError> {
+    fn lost_redirects_warning(&self) -> Result<Option<Sentence>, IndexError> {
         let statements = self.index.handovers(&self.index.own())?;
         // The URLs of a specification redirect without its former author's records.
         let is_dataset_consent = |handover: &&Handover| {
@@ -65,7 +65,11 @@ impl Council {
     }
 
     /// Returns a warning that a revocation makes the agency's files unavailable, if it shares any.
-    fn files_end(&self, agency: AgencyId, name: &str) -> Result<Option<Sentence>, IndexError> {
+    fn lost_files_warning(
+        &self,
+        agency: AgencyId,
+        name: &str,
+    ) -> Result<Option<Sentence>, IndexError> {
         let mut files = 0;
         for record in self.index.reader().records_of_kind(&agency, RecordKind::Dataset) {
             files += self.index.public_files(&agency, &record?.entity())?.len();
@@ -85,18 +89,19 @@ impl Council {
         }))
     }
 
-    fn standing_after(&self, agency: AgencyId, motion: &MotionView) -> Option<Sentence> {
+    fn readmission_warning(&self, agency: AgencyId, motion: &MotionView) -> Option<Sentence> {
         let federation = self.index.live_federation();
-        // A preview is not among the motions.
-        let is_new_card =
-            federation.motion(&motion.id).map_or(motion.reason == own_card::REASON, |state| {
-                federation.is_new_card(state.motion)
-            });
+        let is_new_card = match federation.motion(&motion.id) {
+            Some(state) => federation.is_new_card(state.motion),
+            // A preview is not among the motions.
+            None => motion.reason == own_card::REASON,
+        };
         let name = &motion.name;
+        let is_excluded = federation.member(&agency)?.standing != Standing::Member;
+
         if !is_new_card {
             let quota = federation.charter()?.statement().records_max;
-            let is_readmission = federation.member(&agency)?.standing != Standing::Member
-                || federation.admitted_cards(agency).count() > 1;
+            let is_readmission = is_excluded || federation.admitted_cards(agency).count() > 1;
             return is_readmission.then(|| Sentence {
                 swedish: format!(
                     "Beslutet antar {name} på nytt. Det häver en avstängning eller uteslutning, \
@@ -109,8 +114,7 @@ impl Council {
             });
         }
 
-        let stays_excluded = federation.member(&agency)?.standing != Standing::Member;
-        stays_excluded.then(|| Sentence {
+        is_excluded.then(|| Sentence {
             swedish: format!(
                 "Beslutet ändrar bara uppgifterna om {name}, som förblir avstängd eller \
                      utesluten. Att anta organisationen igen är ett eget beslut."
@@ -123,17 +127,17 @@ impl Council {
     }
 
     /// Returns a warning if another applicant or member has the same name or organisation number.
-    fn has_double(&self, agency: AgencyId) -> Option<Sentence> {
+    fn duplicate_warning(&self, agency: AgencyId) -> Option<Sentence> {
         let federation = self.index.live_federation();
         let other = match federation.member(&agency) {
             None => *self.duplicates(&federation).get(&agency)?,
             Some(member) => {
-                let own_marks: Vec<String> = marks(&member.card).collect();
-                let mut others = federation
+                let own_marks: Vec<String> = identity_marks(&member.card).collect();
+                let shares_mark = |card| identity_marks(card).any(|mark| own_marks.contains(&mark));
+                let mut other_members = federation
                     .members()
                     .filter(|(id, other)| **id != agency && other.standing == Standing::Member);
-                let (id, _) = others
-                    .find(|(_, other)| marks(&other.card).any(|mark| own_marks.contains(&mark)))?;
+                let (id, _) = other_members.find(|(_, other)| shares_mark(&other.card))?;
                 *id
             }
         };

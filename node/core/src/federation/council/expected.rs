@@ -51,7 +51,7 @@ const REASON: &str = "Väntad medlem, bekräftad domän / Expected member, verif
 
 /// Returns a domain and an organisation number in their canonical forms. A list is often copied from
 /// web addresses, so a leading `www.` makes no difference.
-fn identity(domain: &str, number: &str) -> (Option<String>, String) {
+fn canonical_identity(domain: &str, number: &str) -> (Option<String>, String) {
     let host = domain::host(domain).ok();
     let bare = host
         .as_deref()
@@ -61,13 +61,13 @@ fn identity(domain: &str, number: &str) -> (Option<String>, String) {
 }
 
 fn identity_of(card: &Card) -> (Option<String>, String) {
-    identity(&card.statement().domain, &card.statement().organisation_number)
+    canonical_identity(&card.statement().domain, &card.statement().organisation_number)
 }
 
-fn matches(entry: &ExpectedMember, card: &Card) -> bool {
+fn entry_matches(entry: &ExpectedMember, card: &Card) -> bool {
     names::fold(&entry.name) == names::fold(&card.statement().name)
         && entry.used_for.is_none_or(|agency| agency == card.id())
-        && identity(&entry.domain, &entry.organisation_number) == identity_of(card)
+        && canonical_identity(&entry.domain, &entry.organisation_number) == identity_of(card)
 }
 
 /// Validates a list, and normalises its entries.
@@ -92,6 +92,21 @@ fn validate(list: &mut ExpectedMembers) -> Result<(), CouncilError> {
         }
     }
     Ok(())
+}
+
+/// Returns the applicants whose domains are checked now, the longest overdue first. Removes those
+/// that are no longer eligible from `next_checks`.
+fn due_for_check(
+    mut eligible: Vec<Card>,
+    next_checks: &mut BTreeMap<AgencyId, (Instant, u32)>,
+) -> Vec<Card> {
+    next_checks.retain(|agency, _| eligible.iter().any(|card| card.id() == *agency));
+    eligible.retain(|card| {
+        next_checks.get(&card.id()).is_none_or(|(due_at, _)| *due_at <= Instant::now())
+    });
+    eligible.sort_by_key(|card| next_checks.get(&card.id()).copied());
+    eligible.truncate(DOMAIN_CHECKS_MAX);
+    eligible
 }
 
 impl Council {
@@ -149,7 +164,7 @@ impl Council {
     }
 
     /// Returns the applicants that match an entry and may get this seat's vote.
-    fn eligible(&self, federation: &Federation, list: &ExpectedMembers) -> Vec<Card> {
+    fn eligible_applicants(&self, federation: &Federation, list: &ExpectedMembers) -> Vec<Card> {
         let key = self.council_key();
         let is_restored = went_back::waits(&self.keys().folder, data_folder::EXPECTED_MEMBERS);
         if list.members.is_empty() || is_restored || charter_with_seat(federation, &key).is_err() {
@@ -157,56 +172,69 @@ impl Council {
         }
 
         let applicants = self.applicants(federation);
+        let mut decided = self.decided_identities(federation, &applicants);
+
+        // An agency that has been decided on gets no vote under new keys.
+        let decided_numbers: BTreeSet<String> =
+            decided.iter().map(|(_, number)| number.clone()).collect();
+        // Agencies may share a domain if the list has each of them.
+        for entry in &list.members {
+            decided.remove(&canonical_identity(&entry.domain, &entry.organisation_number));
+        }
+        let decided_domains: BTreeSet<_> = decided.into_iter().map(|(domain, _)| domain).collect();
+
+        let is_eligible = |card: &Card| {
+            let (domain, number) = identity_of(card);
+            !decided_domains.contains(&domain)
+                && !decided_numbers.contains(&number)
+                && list.members.iter().any(|entry| entry_matches(entry, card))
+        };
+        applicants.into_values().filter(is_eligible).collect()
+    }
+
+    /// Returns the domain and the number of each agency that is or was a member, or that this seat has
+    /// supported or opposes.
+    fn decided_identities(
+        &self,
+        federation: &Federation,
+        applicants: &BTreeMap<AgencyId, Card>,
+    ) -> BTreeSet<(Option<String>, String)> {
+        let key = self.council_key().public();
         let motions = federation.motions();
-        let opposed = self.opposed(federation);
         let supported = motions.iter().filter(|state| {
             // A motion that expired with its council is made again.
-            Some(state.council) == federation.charter()
-                && federation.signed_at(state.motion, &key.public(), true).is_some()
+            let is_current = Some(state.council) == federation.charter();
+            is_current && federation.signed_at(state.motion, &key, true).is_some()
         });
+        let opposed = self.opposed(federation);
 
         let member_cards = federation.members().map(|(_, member)| &member.card);
         let supported_cards = supported.filter_map(|state| state.motion.admitted());
         let opposed_cards = opposed.iter().filter_map(|agency| applicants.get(agency));
-        let mut decided: BTreeSet<_> =
-            member_cards.chain(supported_cards).chain(opposed_cards).map(identity_of).collect();
-
-        let numbers: BTreeSet<String> = decided.iter().map(|(_, number)| number.clone()).collect();
-        // Agencies may share a domain if the list has each of them.
-        for entry in &list.members {
-            decided.remove(&identity(&entry.domain, &entry.organisation_number));
-        }
-        let domains: BTreeSet<_> = decided.into_iter().map(|(domain, _)| domain).collect();
-
-        let is_eligible = |card: &Card| {
-            let (domain, number) = identity_of(card);
-            !domains.contains(&domain)
-                && !numbers.contains(&number)
-                && list.members.iter().any(|entry| matches(entry, card))
-        };
-        applicants.into_values().filter(is_eligible).collect()
+        member_cards.chain(supported_cards).chain(opposed_cards).map(identity_of).collect()
     }
 
     /// Votes for expected members as they apply, until the driver stops.
     pub(super) async fn follow_expected(self) {
         let mut live = self.index.live();
-        let mut tried = BTreeMap::new();
+        let mut next_checks = BTreeMap::new();
         let reporter = VOTING.reporter();
         let domains = self.domains.clone();
         let check_domain =
             move |card: &Card| domains.check(card.id(), &card.statement().domain, now()).ok();
         while live.wait_for(|status| status.recovery.is_none()).await.is_ok() {
             self.wait_for_acts().await;
-            let seen = self.index.applications();
-            let checked = self.admit_expected(&mut tried, check_domain.clone()).await;
+            let seen_applications = self.index.applications();
+            let checked = self.admit_expected(&mut next_checks, check_domain.clone()).await;
             let pause = reporter.record(checked.as_ref()).unwrap_or(RETRY_MIN);
-            if matches!(checked, Ok(true)) {
+            let may_have_more = matches!(checked, Ok(true));
+            if may_have_more {
                 continue;
             }
 
             tokio::select! {
-                () = self.expecting.notified() => tried.clear(),
-                () = live.wait_for(|status| status.applications != seen).map(drop) => {
+                () = self.expecting.notified() => next_checks.clear(),
+                () = live.wait_for(|status| status.applications != seen_applications).map(drop) => {
                     // Applications come in bursts.
                     sleep(Duration::from_secs(1)).await;
                 }
@@ -223,48 +251,58 @@ impl Council {
         tried: &mut BTreeMap<AgencyId, (Instant, u32)>,
         check_domain: impl Fn(&Card) -> Option<DomainCheck> + Clone + Send + 'static,
     ) -> Result<bool, CouncilError> {
-        let mut due = self.eligible(&self.index.live_federation(), &self.expected()?);
-        tried.retain(|agency, _| due.iter().any(|card| card.id() == *agency));
-        due.retain(|card| tried.get(&card.id()).is_none_or(|(at, _)| *at <= Instant::now()));
-        due.sort_by_key(|card| tried.get(&card.id()).copied());
-        due.truncate(DOMAIN_CHECKS_MAX);
+        let eligible = self.eligible_applicants(&self.index.live_federation(), &self.expected()?);
+        let due = due_for_check(eligible, tried);
         if due.is_empty() {
             return Ok(false);
         }
 
-        let checks = due.into_iter().map(|card| {
-            let count = tried.get(&card.id()).map_or(1, |(_, count)| count.saturating_add(1));
-            tried.insert(card.id(), (Instant::now() + VOTING.backoff.pause(count), count));
+        let mut checks = Vec::new();
+        for card in due {
+            let attempts =
+                tried.get(&card.id()).map_or(1, |(_, attempts)| attempts.saturating_add(1));
+            let next_check_at = Instant::now() + VOTING.backoff.pause(attempts);
+            tried.insert(card.id(), (next_check_at, attempts));
+
             let check_domain = check_domain.clone();
-            spawn_blocking(move || {
+            checks.push(spawn_blocking(move || {
                 let check = check_domain(&card)?;
                 (check.web.outcome == DomainOutcome::Confirmed).then_some(card)
-            })
-        });
-        let proven = futures::future::try_join_all(checks.collect::<Vec<_>>()).await?;
+            }));
+        }
+        let confirmed: Vec<Card> =
+            futures::future::try_join_all(checks).await?.into_iter().flatten().collect();
 
-        // The list and the council may have changed during the domain checks, so both are read
-        // again.
+        self.vote_for_confirmed(&confirmed).await?;
+        Ok(true)
+    }
+
+    /// Votes for the applicants whose domains have confirmed them, if they are still eligible.
+    async fn vote_for_confirmed(&self, confirmed: &[Card]) -> Result<(), CouncilError> {
+        // The list and the council may have changed during the domain checks, so both are read again.
         let _turn = self.acting.lock().await;
         let federation = self.index.live_federation();
         let mut list = self.expected()?;
-        let mut cards = self.eligible(&federation, &list);
-        cards.retain(|card| proven.iter().flatten().any(|checked| checked.has_same_details(card)));
-        cards.retain(|card| {
-            let entry = list.members.iter_mut().find(|entry| matches(entry, card));
-            let Some(entry) = entry else { return false };
-            entry.used_for = Some(card.id());
-            true
-        });
 
-        if !cards.is_empty() {
-            // The entries are saved as used before the votes, so that a crash cannot let one be
-            // used twice.
-            self.save_expected(&list)?;
-            tracing::info!(applicants = cards.len(), "voting for expected members");
-            let (_, acts) = self.sign_admissions(&federation, cards, REASON, now())?;
-            self.take(&acts).await?;
+        let mut cards = Vec::new();
+        for card in self.eligible_applicants(&federation, &list) {
+            let is_confirmed = confirmed.iter().any(|checked| checked.has_same_details(&card));
+            if is_confirmed
+                && let Some(entry) =
+                    list.members.iter_mut().find(|entry| entry_matches(entry, &card))
+            {
+                entry.used_for = Some(card.id());
+                cards.push(card);
+            }
         }
-        Ok(true)
+        if cards.is_empty() {
+            return Ok(());
+        }
+
+        // The entries are saved as used before the votes, so that a crash cannot let one be used twice.
+        self.save_expected(&list)?;
+        tracing::info!(applicants = cards.len(), "voting for expected members");
+        let (_, acts) = self.sign_admissions(&federation, cards, REASON, now())?;
+        self.submit_all_or_none(&acts).await
     }
 }

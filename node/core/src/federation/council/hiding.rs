@@ -103,6 +103,7 @@ impl Council {
             council.index.hidden().replace(&list);
             council.reindex(&entry).await?;
             if let Err(error) = council.save_hidden(list).await {
+                // The file is authoritative, so the entry is hidden again.
                 council.index.hidden().replace(&before);
                 council.reindex(&entry).await?;
                 return Err(error);

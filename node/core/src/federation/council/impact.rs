@@ -65,10 +65,10 @@ impl Council {
     fn foresee(&self, motion: Option<MotionId>, acts: &[Act]) -> Result<Voted, CouncilError> {
         let present = self.index.live_federation();
         let federation = preview(&present, acts)?;
-        let voted = self.named(report::voted(&federation, motion));
+        let voted = self.with_refused_name(report::voted(&federation, motion));
         let foresight = Foresight {
             datasets: voted.motion.as_ref().and_then(|motion| self.datasets_of(motion.agency?)),
-            loses: voted.motion.as_ref().and_then(|motion| self.loses(&present, motion)),
+            loses: voted.motion.as_ref().and_then(|motion| self.agency_at_risk(&present, motion)),
         };
         Ok(Voted { foresight: Some(foresight), ..voted })
     }
@@ -84,7 +84,7 @@ impl Council {
 
     /// Returns the name of the agency that a motion would cost its membership, or this agency's
     /// name if it would lose its seat. Neither can undo that alone.
-    fn loses(&self, present: &Federation, motion: &MotionView) -> Option<String> {
+    fn agency_at_risk(&self, present: &Federation, motion: &MotionView) -> Option<String> {
         match (motion.kind, &motion.charter) {
             (MotionKind::Revoke, _) => Some(motion.name.clone()),
             (MotionKind::Amend, Some(next)) => {

@@ -58,7 +58,8 @@ impl Council {
         let mut keys = self.keys();
         let is_unchanged = keys.card == texts;
         keys.card = texts;
-        if is_unchanged || federation.is_open() || federation.member(&self.index.own()).is_some() {
+        let is_applicant = !federation.is_open() && federation.member(&self.index.own()).is_none();
+        if is_unchanged || !is_applicant {
             return Ok(None);
         }
         Ok(Some(keys.card(federation.id(), now)?))
@@ -77,8 +78,9 @@ impl Council {
         now: Timestamp,
     ) -> Result<(), CouncilError> {
         let federation = self.index.live_federation();
-        let own = self.index.own();
-        let (Some(charter), Some(member)) = (federation.charter(), federation.member(&own)) else {
+        let own_agency = self.index.own();
+        let (Some(charter), Some(member)) = (federation.charter(), federation.member(&own_agency))
+        else {
             return Ok(());
         };
         let charter = charter.statement();
@@ -86,20 +88,24 @@ impl Council {
 
         // A node that is still recovering may not know the council's latest decisions.
         let is_current = self.index.driver_status().recovery.is_none();
-        if seat.agency != own || member.standing != Standing::Member || !is_current {
+        if seat.agency != own_agency || member.standing != Standing::Member || !is_current {
             return Ok(());
         }
 
         if self.has_outdated_card() {
-            let card = Some(self.card(false, now)?);
+            let to_found = false;
+            let card = Some(self.card(to_found, now)?);
             let admit = NewMotion::Admit { agency: None, card, reason: REASON.to_owned() };
             self.move_motion(admit, now).await?;
         }
 
         let name = self.own_name();
         if seat.name != name {
+            // A federation that is named after the agency follows its name.
             let federation_name = (charter.name == seat.name).then_some(name);
-            let amend = seat_amendment(vec![own.to_string()], federation_name, false, REASON);
+            let is_forced = false;
+            let amend =
+                seat_amendment(vec![own_agency.to_string()], federation_name, is_forced, REASON);
             self.move_motion(amend, now).await?;
         }
         Ok(())

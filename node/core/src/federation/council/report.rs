@@ -21,7 +21,7 @@ impl Council {
     /// Returns the charter, the members, the applications and all motions.
     pub fn report(&self) -> CouncilReport {
         let federation = self.index.live_federation();
-        let (own, key) = {
+        let (own_agency, council_key) = {
             let keys = self.keys();
             (keys.agency.id(), keys.council.public())
         };
@@ -29,50 +29,58 @@ impl Council {
 
         let applications = self.index.applications();
         let application = |(card, since): &(super::Card, Timestamp)| {
-            let statement = card.statement();
-            ApplicationView {
-                agency: card.id(),
-                name: statement.name.clone(),
-                organisation_number: statement.organisation_number.clone(),
-                organisation_number_is_sound: organisation_number(&statement.organisation_number)
-                    .is_some(),
-                domain: statement.domain.clone(),
-                domain_check: self.domains.last(&card.id(), &statement.domain),
-                since: *since,
-                refused: refused(&federation, &card.id()),
-            }
+            self.application_view(&federation, card, *since)
         };
-
-        let member_view = |(id, member): (&AgencyId, &Member)| {
+        let view_of_member = |(id, member): (&AgencyId, &Member)| {
             let domain = &member.card.statement().domain;
-            self::member(&federation, id, member, self.domains.last(id, domain))
+            member_view(&federation, id, member, self.domains.last(id, domain))
         };
         let mut motions = motions(&federation, &federation.motions());
         for motion in &mut motions {
-            self.name(motion);
+            self.name_refused_agency(motion);
         }
 
         CouncilReport {
             federation: self.index.federation_status(),
             is_open: federation.is_open(),
-            charter: charter.map(|charter| self::charter(&federation, charter)),
+            charter: charter.map(|charter| charter_view(&federation, charter)),
             is_founded: federation.charter().is_some(),
             own: OwnSeat {
-                agency: own,
-                council_key: key.to_string(),
+                agency: own_agency,
+                council_key: council_key.to_string(),
                 has_seat: charter
-                    .is_some_and(|charter| federation.seat_of(charter, &key).is_some()),
-                is_member: federation.admittance(&own) == Admittance::Full,
-                refused: refused(&federation, &own),
+                    .is_some_and(|charter| federation.seat_of(charter, &council_key).is_some()),
+                is_member: federation.admittance(&own_agency) == Admittance::Full,
+                refused: refusal_reason(&federation, &own_agency),
             },
-            members: federation.members().map(member_view).collect(),
+            members: federation.members().map(view_of_member).collect(),
             motions,
             applications: applications.iter().map(application).collect(),
             charters: federation
                 .charters()
-                .map(|(charter, _)| self::charter(&federation, charter))
+                .map(|(charter, _)| charter_view(&federation, charter))
                 .collect(),
             rivals: federation.rivals().iter().copied().collect(),
+        }
+    }
+
+    fn application_view(
+        &self,
+        federation: &Federation,
+        card: &super::Card,
+        since: Timestamp,
+    ) -> ApplicationView {
+        let statement = card.statement();
+        ApplicationView {
+            agency: card.id(),
+            name: statement.name.clone(),
+            organisation_number: statement.organisation_number.clone(),
+            organisation_number_is_sound: organisation_number(&statement.organisation_number)
+                .is_some(),
+            domain: statement.domain.clone(),
+            domain_check: self.domains.last(&card.id(), &statement.domain),
+            since,
+            refused: refusal_reason(federation, &card.id()),
         }
     }
 
@@ -81,15 +89,15 @@ impl Council {
     pub fn outcomes(&self, motions: &[MotionView]) -> MotionOutcomes {
         let federation = self.index.live_federation();
         let mut all = MotionOutcomes::default();
-        let named = |it: &MotionView| {
-            Some((it.id.to_string(), federation.outcome(&it.id)?.name().to_owned()))
+        let id_and_outcome = |motion: &MotionView| {
+            Some((motion.id.to_string(), federation.outcome(&motion.id)?.name().to_owned()))
         };
-        all.outcomes = motions.iter().filter_map(named).collect();
+        all.outcomes = motions.iter().filter_map(id_and_outcome).collect();
         all
     }
 
     /// Names a refused agency after its application, because the council has no card for it.
-    fn name(&self, motion: &mut MotionView) {
+    fn name_refused_agency(&self, motion: &mut MotionView) {
         let applications = self.index.applications();
         let card = applications.iter().find(|(card, _)| Some(card.id()) == motion.agency);
         if motion.kind == MotionKind::Refuse
@@ -99,10 +107,10 @@ impl Council {
         }
     }
 
-    /// Applies [`Self::name`] to the result of a vote.
-    pub(super) fn named(&self, mut voted: Voted) -> Voted {
+    /// Applies [`Self::name_refused_agency`] to the result of a vote.
+    pub(super) fn with_refused_name(&self, mut voted: Voted) -> Voted {
         if let Some(motion) = &mut voted.motion {
-            self.name(motion);
+            self.name_refused_agency(motion);
         }
         voted
     }
@@ -124,11 +132,11 @@ impl Council {
 }
 
 /// Returns why the council has refused an agency, if it has.
-fn refused(federation: &Federation, agency: &AgencyId) -> Option<String> {
+fn refusal_reason(federation: &Federation, agency: &AgencyId) -> Option<String> {
     federation.refusal(agency).map(|motion| motion.statement().reason.clone())
 }
 
-fn charter(federation: &Federation, charter: &Charter) -> CharterView {
+fn charter_view(federation: &Federation, charter: &Charter) -> CharterView {
     let statement = charter.statement();
     let is_first = statement.number == 1;
     let founding = federation.founding_votes();
@@ -158,7 +166,7 @@ fn charter(federation: &Federation, charter: &Charter) -> CharterView {
     }
 }
 
-fn member(
+fn member_view(
     federation: &Federation,
     agency: &AgencyId,
     member: &Member,
@@ -212,30 +220,30 @@ pub(super) fn motions(federation: &Federation, states: &[MotionState<'_>]) -> Ve
             Decision::Amend(next)
                 if state.progress == Progress::Open && !federation.has_lasting_rules(next) =>
             {
-                ends(federation, &effective, next)
+                decisions_ended_by(federation, &effective, next)
             }
             _ => Vec::new(),
         };
-        motion(federation, state, ends)
+        motion_view(federation, state, ends)
     };
     states.iter().map(view).collect()
 }
 
 /// Returns the decisions in force that an amendment would end.
-pub(super) fn ends(
+pub(super) fn decisions_ended_by(
     federation: &Federation,
     effective: &[MotionId],
     next: &Charter,
 ) -> Vec<EndedView> {
     let view = |motion: &Motion| {
-        let (kind, name) = about(federation, &motion.statement().decision);
+        let (kind, name) = kind_and_subject(federation, &motion.statement().decision);
         EndedView { id: motion.id(), kind, name }
     };
     federation.ended_by(effective, next).into_iter().map(view).collect()
 }
 
 /// Returns a decision's kind and the name of its subject.
-fn about(federation: &Federation, decision: &Decision) -> (MotionKind, String) {
+fn kind_and_subject(federation: &Federation, decision: &Decision) -> (MotionKind, String) {
     let name_of = |agency: &AgencyId| {
         let member = federation.member(agency);
         member.map_or_default(|member| member.card.statement().name.clone())
@@ -253,18 +261,28 @@ fn about(federation: &Federation, decision: &Decision) -> (MotionKind, String) {
 }
 
 /// Converts a motion to its API form.
-fn motion(federation: &Federation, state: &MotionState<'_>, ends: Vec<EndedView>) -> MotionView {
+fn motion_view(
+    federation: &Federation,
+    state: &MotionState<'_>,
+    ends: Vec<EndedView>,
+) -> MotionView {
     let statement = state.motion.statement();
     let decision = &statement.decision;
-    let (kind, name) = about(federation, decision);
-    let (disposition, successor, records_max, proposed) = match decision {
-        _ if kind == MotionKind::Refuse => (None, None, None, None),
-        Decision::Revoke { disposition, successor, .. } => {
-            (Some(*disposition), *successor, None, None)
+    let (kind, name) = kind_and_subject(federation, decision);
+    // A refusal is signed as a revocation, but has none of its details.
+    let (disposition, successor) = match decision {
+        Decision::Revoke { disposition, successor, .. } if kind != MotionKind::Refuse => {
+            (Some(*disposition), *successor)
         }
-        Decision::Quota { records_max, .. } => (None, None, Some(*records_max), None),
-        Decision::Amend(next) => (None, None, None, Some(charter(federation, next))),
-        Decision::Admit { .. } | Decision::Suspend { .. } => (None, None, None, None),
+        _ => (None, None),
+    };
+    let records_max = match decision {
+        Decision::Quota { records_max, .. } => Some(*records_max),
+        _ => None,
+    };
+    let proposed = match decision {
+        Decision::Amend(next) => Some(charter_view(federation, next)),
+        _ => None,
     };
 
     let count = |count: usize| u64::try_from(count).unwrap_or(u64::MAX);
@@ -288,15 +306,15 @@ fn motion(federation: &Federation, state: &MotionState<'_>, ends: Vec<EndedView>
         },
         needed: count(state.needed),
         needed_of_next: state.needed_of_next.map(count),
-        votes_for: votes(&state.seats_for),
-        votes_of_next: votes(&state.next_for),
-        votes_against: votes(&state.seats_against),
+        votes_for: vote_views(&state.seats_for),
+        votes_of_next: vote_views(&state.next_for),
+        votes_against: vote_views(&state.seats_against),
         awaited: state.awaited.iter().map(awaited).collect(),
         issued_at: statement.issued_at,
     }
 }
 
-fn votes(seats: &[(&Seat, Timestamp)]) -> Vec<VoteView> {
+fn vote_views(seats: &[(&Seat, Timestamp)]) -> Vec<VoteView> {
     let vote = |(seat, at): &(&Seat, Timestamp)| VoteView {
         agency: seat.agency,
         name: seat.name.clone(),

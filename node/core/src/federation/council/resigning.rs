@@ -26,7 +26,7 @@ impl Council {
         now: Timestamp,
     ) -> Result<Resignation, CouncilError> {
         let (amendment, acts) = self.sign_resignation(new, now)?;
-        self.resigned(amendment, &acts)
+        self.describe_resignation(amendment, &acts)
     }
 
     /// Ends the agency's membership immediately, without a vote.
@@ -42,8 +42,8 @@ impl Council {
     ) -> Result<Resignation, CouncilError> {
         let _turn = self.acting.lock().await;
         let (amendment, acts) = self.sign_resignation(new, now)?;
-        let resigned = self.resigned(amendment, &acts)?;
-        self.take(&acts).await?;
+        let resigned = self.describe_resignation(amendment, &acts)?;
+        self.submit_all_or_none(&acts).await?;
         Ok(resigned)
     }
 
@@ -54,38 +54,41 @@ impl Council {
         now: Timestamp,
     ) -> Result<(Option<MotionId>, Vec<Act>), CouncilError> {
         let federation = self.index.live_federation();
-        let own = self.index.own();
+        let own_agency = self.index.own();
         let key = self.council_key();
         if federation.is_open() {
             return Err(CouncilError::Open);
         }
 
         let is_listed =
-            |member: &&Member| matches!(member.standing, Standing::Member | Standing::Suspended);
-        let member = federation.member(&own).filter(is_listed);
-        let member =
-            member.ok_or(CouncilError::NothingToLeave("this node's agency is not a member"))?;
-        if !federation.members().any(|(id, member)| *id != own && is_listed(&member)) {
+            |member: &Member| matches!(member.standing, Standing::Member | Standing::Suspended);
+        let Some(member) = federation.member(&own_agency).filter(|member| is_listed(member)) else {
+            return Err(CouncilError::NothingToLeave("this node's agency is not a member"));
+        };
+        let has_other_members =
+            federation.members().any(|(id, other)| *id != own_agency && is_listed(other));
+        if !has_other_members {
             return Err(CouncilError::NothingToLeave("the federation has no other members"));
         }
         if member.card.statement().council_key != key.public() {
             return Err(CouncilError::OtherKey);
         }
 
-        let charter_with_own_seat =
-            federation.charter().filter(|charter| charter.seat(&key.public()).is_some());
-        let (amendment, mut acts) = match charter_with_own_seat {
-            None => (None, Vec::new()),
-            Some(charter) => match remaining_seats(&federation, charter, &own) {
-                seats if seats.is_empty() && !new.anyway => return Err(CouncilError::LastSeat),
-                seats if seats.is_empty() => (None, Vec::new()),
-                seats => {
-                    let (motion, acts) =
-                        self.sign_motion(seat_amendment(seats, None, new.anyway, ""), now)?;
-                    (Some(motion), acts)
-                }
-            },
-        };
+        let mut amendment = None;
+        let mut acts = Vec::new();
+        if let Some(charter) = federation.charter()
+            && charter.seat(&key.public()).is_some()
+        {
+            let seats = remaining_seats(&federation, charter, &own_agency);
+            if !seats.is_empty() {
+                let (motion, signed) =
+                    self.sign_motion(seat_amendment(seats, None, new.anyway, ""), now)?;
+                amendment = Some(motion);
+                acts = signed;
+            } else if !new.anyway {
+                return Err(CouncilError::LastSeat);
+            }
+        }
 
         // A resignation is the agency's own vote for a subject that is derived from its card.
         let subject = member.card.resignation();
@@ -94,7 +97,7 @@ impl Council {
     }
 
     /// Describes the result of a resignation, by applying its acts to a copy of the federation.
-    fn resigned(
+    fn describe_resignation(
         &self,
         amendment: Option<MotionId>,
         acts: &[Act],
@@ -113,7 +116,7 @@ impl Council {
 fn remaining_seats(federation: &Federation, charter: &Charter, own: &AgencyId) -> Vec<String> {
     let stays = |agency: &AgencyId| {
         let member = federation.member(agency);
-        agency != own && member.is_some_and(|one| one.standing != Standing::Resigned)
+        agency != own && member.is_some_and(|member| member.standing != Standing::Resigned)
     };
     let seats = charter.statement().seats.iter().map(|seat| seat.agency);
     seats.filter(stays).map(|agency| agency.to_string()).collect()

@@ -74,7 +74,8 @@ fn addresses_to_invite_to(
 
     // A new member knows no hub yet, and may have many private addresses.
     let mut others = configured;
-    others.extend(chosen.split_off(chosen.len().min(1)));
+    let all_but_best = chosen.split_off(chosen.len().min(1));
+    others.extend(all_but_best);
     others.sort_by_key(|address| Reverse(Reach::of(slice::from_ref(address))));
 
     for address in hubs.into_iter().chain(others) {
@@ -89,15 +90,12 @@ fn addresses_to_invite_to(
 impl Council {
     /// Returns an invitation to this federation.
     pub fn invitation(&self) -> InvitationText {
-        let mut nodes = self.index.member_nodes();
-        let own_node = self.index.driver_status().node;
-        nodes.retain(|(id, _, view)| *id != own_node && view.is_proven);
-        nodes.sort_by_key(|(.., view)| view.is_down);
-        let hubs: Vec<String> = nodes.into_iter().filter_map(|(.., view)| view.address).collect();
+        let hubs = self.other_hub_addresses();
 
-        let mut own = self.index.driver_status().addresses.clone();
+        // Nobody can dial a leaf, so its addresses are only a last resort.
+        let mut own_addresses = self.index.driver_status().addresses.clone();
         if self.index.topology().is_hub == Some(false) && !hubs.is_empty() {
-            own.clear();
+            own_addresses.clear();
         }
 
         // A node may have moved, stopped or become a leaf since it was configured.
@@ -105,12 +103,21 @@ impl Council {
         let mut configured = self.place.peers.clone();
         configured.retain(|peer| hubs.is_empty() || !topology.knows(peer));
 
-        let peers = addresses_to_invite_to(own, hubs, configured);
+        let peers = addresses_to_invite_to(own_addresses, hubs, configured);
         let federation = self.place.federation.clone();
         let name = self.index.federation_status().name;
         let home = CurrentFederation { federation: federation.clone(), peers: peers.clone() };
         let invitation = Invitation { home, name: name.clone() }.to_string();
         InvitationText { invitation, federation: federation.to_string(), name, peers }
+    }
+
+    /// Returns the proven addresses of other members' nodes, with those that are down last.
+    fn other_hub_addresses(&self) -> Vec<String> {
+        let mut nodes = self.index.member_nodes();
+        let own_node = self.index.driver_status().node;
+        nodes.retain(|(id, _, view)| *id != own_node && view.is_proven);
+        nodes.sort_by_key(|(.., view)| view.is_down);
+        nodes.into_iter().filter_map(|(.., view)| view.address).collect()
     }
 
     /// Requests a move to the federation in an invitation.
@@ -126,24 +133,22 @@ impl Council {
 
     /// Checks that the node could accept an invitation now, without changing anything.
     pub fn check_join(&self, invitation: &Invitation) -> Result<(), CouncilError> {
-        let to = &invitation.home.federation;
-        let is_here = *to == self.place.federation;
+        let destination = &invitation.home.federation;
+        let is_current_federation = *destination == self.place.federation;
         // A node with peers discovers others through them, and need not restart for that.
-        if is_here && !self.index.driver_status().peers.is_empty() {
-            return Err(MembershipError::There(to.clone()).into());
+        if is_current_federation && !self.index.driver_status().peers.is_empty() {
+            return Err(MembershipError::There(destination.clone()).into());
         }
 
         // Records that have not been republished here are still in the previous federation.
         let pending = Carry::pending(&self.place.folder)?;
-        let goes_back = pending.as_ref().is_some_and(|it| it.from() == to);
-        if !is_here && !goes_back {
+        let goes_back = pending.as_ref().is_some_and(|carry| carry.from() == destination);
+        let moves_on = !is_current_federation && !goes_back;
+        if moves_on {
             self.ensure_complete()?;
         }
-        moving::demand_unset(self.place.setting.as_deref(), Some(to))?;
-        if !is_here
-            && !goes_back
-            && let Some(pending) = pending
-        {
+        moving::demand_unset(self.place.setting.as_deref(), Some(destination))?;
+        if moves_on && let Some(pending) = pending {
             return Err(MembershipError::Carrying(pending.from().clone()).into());
         }
         Ok(())
@@ -176,7 +181,8 @@ impl Council {
         let folder = &self.place.folder;
         let name = self.keys().card.name.clone();
         let mut saved = Details::load(folder);
-        if name.is_some() && !self.place.is_named && saved.get(Field::Name).is_none() {
+        let is_name_stored = self.place.is_named || saved.get(Field::Name).is_some();
+        if name.is_some() && !is_name_stored {
             saved.set(Field::Name, name);
             let failed = |source| MembershipError::File { path: folder.clone(), source };
             saved.save(folder).map_err(failed)?;
@@ -199,16 +205,16 @@ impl Council {
     /// Fails if the agency's catalogue may be incomplete, because missing records would be left
     /// behind. An agency with no known publications need not wait for confirmation.
     fn ensure_complete(&self) -> Result<(), CouncilError> {
-        let live = self.index.driver_status();
-        let is_blank = live.recovery.is_some_and(|recovery| {
+        let status = self.index.driver_status();
+        let has_never_published = status.recovery.is_some_and(|recovery| {
             recovery.state == GateState::Confirming
                 && [recovery.held, recovery.newest] == [Position::START; 2]
         });
-        if is_blank {
+        if has_never_published {
             return Ok(());
         }
 
-        match live.reason() {
+        match status.reason() {
             Some(reason) => Err(CouncilError::NotWhole(reason)),
             None => Ok(()),
         }

@@ -30,26 +30,28 @@ impl Council {
     /// Submits the acts that are due whenever the council's state changes, except during recovery.
     async fn follow_acts(self) {
         let mut live = self.index.live();
-        let mut seen = None;
+        let mut seen_digest = None;
         let reporter = ROUTINE_ACTS.reporter();
         while live
-            .wait_for(|status| status.recovery.is_none() && Some(status.council.digest()) != seen)
+            .wait_for(|status| {
+                status.recovery.is_none() && Some(status.council.digest()) != seen_digest
+            })
             .await
             .is_ok()
         {
             self.wait_for_acts().await;
             let turn = self.acting.lock().await;
             let federation = self.index.live_federation();
-            seen = Some(federation.digest());
+            seen_digest = Some(federation.digest());
             let submitted = self.submit_due_acts(&federation).await;
             drop(turn);
 
             // After a failure, forgetting the digest makes the loop retry even if nothing has
             // changed.
             if let Some(pause) = reporter.record(submitted) {
-                let changed = live.wait_for(|live| Some(live.council.digest()) != seen);
+                let changed = live.wait_for(|live| Some(live.council.digest()) != seen_digest);
                 tokio::time::timeout(pause, changed).await.ok();
-                seen = None;
+                seen_digest = None;
             }
         }
     }

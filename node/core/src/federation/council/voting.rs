@@ -11,8 +11,8 @@ use dela_protocol::federation::decision::{Decision, Motion, Vote};
 use dela_protocol::federation::{
     Act, Federation, MotionState, Objection, Outcome, Progress, ProposalError,
 };
-use dela_protocol::id::MotionId;
-use dela_protocol::key::SecretKey;
+use dela_protocol::id::{AgencyId, MotionId};
+use dela_protocol::key::{PublicKey, SecretKey};
 use dela_protocol::limits::{ADMISSIONS_PER_SEAT_MAX, MOTIONS_PER_SEAT_MAX};
 use dela_protocol::time::Timestamp;
 
@@ -30,14 +30,17 @@ impl Council {
         if matches!(new, NewMotion::Amend { anyway: false, .. }) {
             self.ensure_current().await?;
         }
-        if self.may_lack_acts()
-            && matches!(self.sign_motion(new.clone(), now)?.1[..], [Act::Vote(_)])
-        {
-            self.ensure_has_acts().await?;
+        if self.may_lack_acts() {
+            // A motion that another seat has made becomes a vote, and it may have closed since.
+            let (_, trial_acts) = self.sign_motion(new.clone(), now)?;
+            if let [Act::Vote(_)] = trial_acts[..] {
+                self.ensure_has_acts().await?;
+            }
         }
+
         let _turn = self.acting.lock().await;
         let (motion, acts) = self.sign_motion(new, now)?;
-        self.take(&acts).await?;
+        self.submit_all_or_none(&acts).await?;
         Ok(self.voted(Some(motion)))
     }
 
@@ -45,9 +48,9 @@ impl Council {
     pub async fn vote(&self, new: NewVote, now: Timestamp) -> Result<Voted, CouncilError> {
         let federation = self.index.live_federation();
         let is_amendment =
-            find(&federation, &new.motion).is_ok_and(|it| it.needed_of_next.is_some());
-        if new.is_for && !new.anyway && find(&federation, &new.motion).is_ok() {
-            // A refusal needs no peer.
+            find_motion(&federation, &new.motion).is_ok_and(|state| state.needed_of_next.is_some());
+        if new.is_for && !new.anyway && find_motion(&federation, &new.motion).is_ok() {
+            // The vote is signed on trial first, because an invalid one is refused without a peer.
             self.sign_vote(&new, now)?;
             if is_amendment {
                 self.ensure_current().await?;
@@ -57,7 +60,7 @@ impl Council {
         }
         let _turn = self.acting.lock().await;
         let (motion, act) = self.sign_vote(&new, now)?;
-        self.take(&[act]).await?;
+        self.submit_all_or_none(&[act]).await?;
         Ok(self.voted(motion))
     }
 
@@ -67,14 +70,15 @@ impl Council {
         let _turn = self.acting.lock().await;
         let federation = self.index.live_federation();
         let key = self.council_key();
-        let id = find(&federation, motion)?.motion.id();
+        let id = find_motion(&federation, motion)?.motion.id();
         ensure_open(&federation, id)?;
         if !self.has_moved(&id) {
             return Err(refused(
                 "only the seat that proposed a motion can withdraw it; vote against it instead",
             ));
         }
-        self.take(&[Act::Vote(Vote::sign(&key, &federation.id(), id, false, now))]).await?;
+        self.submit_all_or_none(&[Act::Vote(Vote::sign(&key, &federation.id(), id, false, now))])
+            .await?;
         Ok(self.voted(Some(id)))
     }
 
@@ -82,7 +86,10 @@ impl Council {
     #[doc(hidden)]
     pub fn has_moved(&self, motion: &MotionId) -> bool {
         let key = self.council_key().public();
-        self.index.live_federation().motion(motion).is_some_and(|it| *it.motion.mover() == key)
+        self.index
+            .live_federation()
+            .motion(motion)
+            .is_some_and(|state| *state.motion.mover() == key)
     }
 
     /// Waits until a peer has confirmed the node's state. A node that was restored from a backup
@@ -102,7 +109,8 @@ impl Council {
     /// Returns whether other seats may have decided something that this node has not fetched.
     pub(super) fn may_lack_acts(&self) -> bool {
         let federation = self.index.live_federation();
-        let mut seats = federation.charter().into_iter().flat_map(|it| &it.statement().seats);
+        let mut seats =
+            federation.charter().into_iter().flat_map(|charter| &charter.statement().seats);
         seats.any(|seat| seat.agency != self.index.own()) && *self.index.lacks_acts().borrow()
     }
 
@@ -135,11 +143,12 @@ impl Council {
 
         if let Decision::Amend(next) = &decision {
             self.ensure_seats_can_vote(&federation, next)?;
-            let equal = federation.equal_motion(&key.public(), &decision);
-            if !is_forced && let Some(next) = equal.and_then(proposed) {
+            let equal_motion = federation.equal_motion(&key.public(), &decision);
+            if !is_forced && let Some(next) = equal_motion.and_then(proposed_charter) {
                 self.ensure_nothing_ends(&federation, charter, next)?;
             }
-            let competing = federation.competing_amendment(&key.public(), equal.map(Motion::id));
+            let competing =
+                federation.competing_amendment(&key.public(), equal_motion.map(Motion::id));
             if !is_forced && let Some(other) = competing {
                 return Err(CouncilError::VotedOther(other.short()));
             }
@@ -179,27 +188,22 @@ impl Council {
             return Err(CouncilError::Open);
         }
 
-        let first = federation.first_charter().ok_or(CouncilError::Unknown)?;
+        let first_charter = federation.first_charter().ok_or(CouncilError::Unknown)?;
         let secret = self.council_key();
         let sign = |id| Act::Vote(Vote::sign(&secret, &federation.id(), id, new.is_for, now));
         let key = secret.public();
+
         if new.motion == "charter" {
             if !new.is_for {
                 return Err(CouncilError::OnlySigned);
             }
-            first.seat(&key).ok_or(CouncilError::NoSeat)?;
-            return Ok((None, sign(MotionId::founding(&first.id()))));
+            first_charter.seat(&key).ok_or(CouncilError::NoSeat)?;
+            return Ok((None, sign(MotionId::founding(&first_charter.id()))));
         }
 
-        let state = find(&federation, &new.motion)?;
+        let state = find_motion(&federation, &new.motion)?;
         let id = state.motion.id();
-        // The seats of a proposed charter vote on the amendment too.
-        let next = proposed(state.motion);
-        let seat = [state.council]
-            .into_iter()
-            .chain(next)
-            .find_map(|charter| federation.seat_of(charter, &key));
-        let agency = seat.ok_or(CouncilError::NoSeat)?.agency;
+        let agency = voting_agency(&federation, &state, &key).ok_or(CouncilError::NoSeat)?;
         let mut supporters = state.seats_for.iter().chain(&state.next_for);
         if !new.is_for && supporters.any(|(seat, _)| seat.agency == agency) {
             return Err(CouncilError::VotedFor);
@@ -207,19 +211,28 @@ impl Council {
 
         if new.is_for && state.progress != Progress::Passed {
             ensure_open(&federation, id)?;
-            if !new.anyway
-                && let Some(next) = next
-            {
-                self.ensure_nothing_ends(&federation, state.council, next)?;
-                self.ensure_seats_can_vote(&federation, next)?;
-            }
-            if !new.anyway
-                && let Some(objection) = federation.objection(&key, state.motion)
-            {
-                return Err(objected(objection));
+            if !new.anyway {
+                self.ensure_safe_to_support(&federation, &state, &key)?;
             }
         }
         Ok((Some(id), sign(id)))
+    }
+
+    /// Makes the checks of a vote in favour that a person can override.
+    fn ensure_safe_to_support(
+        &self,
+        federation: &Federation,
+        state: &MotionState<'_>,
+        key: &PublicKey,
+    ) -> Result<(), CouncilError> {
+        if let Some(next) = proposed_charter(state.motion) {
+            self.ensure_nothing_ends(federation, state.council, next)?;
+            self.ensure_seats_can_vote(federation, next)?;
+        }
+        match federation.objection(key, state.motion) {
+            Some(objection) => Err(objection_error(objection)),
+            None => Ok(()),
+        }
     }
 
     /// Fails if an amendment would end decisions, at all nodes or at those of an earlier release.
@@ -229,7 +242,7 @@ impl Council {
         council: &Charter,
         next: &Charter,
     ) -> Result<(), CouncilError> {
-        let ends = report::ends(federation, &federation.effective(council), next);
+        let ends = report::decisions_ended_by(federation, &federation.effective(council), next);
         let is_lasting = federation.has_lasting_rules(next);
         if ends.is_empty() || (is_lasting && self.index.outdated_members().is_empty()) {
             return Ok(());
@@ -242,7 +255,7 @@ impl Council {
     }
 
     /// Submits acts to the driver: all of them, or none if a motion would be dropped.
-    pub(super) async fn take(&self, acts: &[Act]) -> Result<(), CouncilError> {
+    pub(super) async fn submit_all_or_none(&self, acts: &[Act]) -> Result<(), CouncilError> {
         let after = preview(&self.index.live_federation(), acts)?;
         // A renewal travels with the deciding vote, so that no node drops records in between. If
         // it cannot be signed, the upkeep tries again and reports that.
@@ -260,9 +273,20 @@ pub(super) fn refused(reason: impl Into<String>) -> CouncilError {
     CommandRefused::Refused(reason.into()).into()
 }
 
-pub(super) fn proposed(motion: &Motion) -> Option<&Charter> {
+pub(super) fn proposed_charter(motion: &Motion) -> Option<&Charter> {
     let Decision::Amend(next) = &motion.statement().decision else { return None };
     Some(next)
+}
+
+/// Returns the agency whose seat votes on a motion with this key. The seats of a proposed charter vote
+/// on the amendment too.
+fn voting_agency(
+    federation: &Federation,
+    state: &MotionState<'_>,
+    key: &PublicKey,
+) -> Option<AgencyId> {
+    let mut charters = [state.council].into_iter().chain(proposed_charter(state.motion));
+    charters.find_map(|charter| federation.seat_of(charter, key)).map(|seat| seat.agency)
 }
 
 pub(super) fn not_proposed(error: ProposalError) -> CouncilError {
@@ -289,6 +313,7 @@ pub(super) fn support(
         return Ok((motion.id(), acts));
     }
 
+    // An admission in the member's current generation only changes its details.
     if let Decision::Admit { card, generation } = &decision
         && reason.is_empty()
         && federation.member(&card.id()).is_some_and(|member| member.generation == *generation)
@@ -300,7 +325,8 @@ pub(super) fn support(
     let id = motion.id();
     // The motion counts as the mover's vote on the current council. A separate vote shows that its
     // seat on the new council agrees too.
-    let has_next_seat = proposed(&motion).is_some_and(|next| next.seat(&key.public()).is_some());
+    let has_next_seat =
+        proposed_charter(&motion).is_some_and(|next| next.seat(&key.public()).is_some());
     let mut acts = vec![Act::Motion(motion)];
     if has_next_seat {
         acts.push(vote(id));
@@ -327,7 +353,10 @@ pub(super) fn ensure_kept(federation: &Federation, acts: &[Act]) -> Result<(), C
     }))
 }
 
-fn find<'a>(federation: &'a Federation, prefix: &str) -> Result<MotionState<'a>, CouncilError> {
+fn find_motion<'a>(
+    federation: &'a Federation,
+    prefix: &str,
+) -> Result<MotionState<'a>, CouncilError> {
     let ids = federation.motions().iter().map(|state| state.motion.id()).collect();
     federation.motion(&find_by_prefix("motion", prefix, ids)?).ok_or(CouncilError::NoSeat)
 }
@@ -341,7 +370,7 @@ fn ensure_open(federation: &Federation, motion: MotionId) -> Result<(), CouncilE
     }
 }
 
-fn objected(objection: Objection) -> CouncilError {
+fn objection_error(objection: Objection) -> CouncilError {
     match objection {
         Objection::Competing(other) => CouncilError::VotedOther(other.short()),
         Objection::Opposed => refused(

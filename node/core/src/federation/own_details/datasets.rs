@@ -58,52 +58,53 @@ impl OwnDetails {
                 Err(error) if error.is_not_ready() => RETRY_MIN,
                 Err(error) => reporter.failed(&error),
             };
-            if stop
-                .run_until_cancelled(tokio::time::timeout(pause, changes.changed()))
-                .await
-                .is_none()
-            {
+            let change_or_retry = tokio::time::timeout(pause, changes.changed());
+            if stop.run_until_cancelled(change_or_retry).await.is_none() {
                 return;
             }
+        }
+    }
+
+    fn current_values(&self) -> AgencyValues {
+        let details = self.current();
+        let value = |field| details.get(field).unwrap_or_default().to_owned();
+        AgencyValues {
+            name: value(Field::Name),
+            number: card::organisation_number(&value(Field::OrganisationNumber))
+                .unwrap_or_default(),
+            kind: value(Field::Kind),
+            email: value(Field::Email),
         }
     }
 
     /// Updates the datasets, if the details have changed since the last call.
     #[doc(hidden)]
     pub async fn update_datasets(&self, publisher: &Publisher) -> Result<(), PublishError> {
-        let details = self.current();
-        let value = |field| details.get(field).unwrap_or_default().to_owned();
-        let after = AgencyValues {
-            name: value(Field::Name),
-            number: card::organisation_number(&value(Field::OrganisationNumber))
-                .unwrap_or_default(),
-            kind: value(Field::Kind),
-            email: value(Field::Email),
-        };
-
+        let current = self.current_values();
         let path = self.folder().join(FILE_NAME);
-        let stored = path.clone();
+        let stored_path = path.clone();
         let save = |progress: Progress| {
             let path = path.clone();
             blocking(move || Ok(FILE.write(&path, &progress)?))
         };
 
-        if let Some(mut progress) = blocking(move || Ok(FILE.read(&stored)?.present())).await? {
-            if progress.finished == after && progress.unfinished.is_empty() {
+        let stored_progress = blocking(move || Ok(FILE.read(&stored_path)?.present())).await?;
+        if let Some(mut progress) = stored_progress {
+            if progress.finished == current && progress.unfinished.is_empty() {
                 return Ok(());
             }
             // An interrupted update leaves datasets with different values. Each set of values is
             // therefore saved before it is applied, and later updates replace all of them.
-            if !progress.unfinished.contains(&after) {
-                progress.unfinished.insert(0, after.clone());
+            if !progress.unfinished.contains(&current) {
+                progress.unfinished.insert(0, current.clone());
                 progress.unfinished.truncate(UNFINISHED_MAX);
                 save(progress.clone()).await?;
             }
-            let former = progress.unfinished.into_iter().chain([progress.finished]);
-            for before in former.filter(|before| *before != after) {
-                Box::pin(publisher.follow_agency(before, after.clone())).await?;
+            let former_values = progress.unfinished.into_iter().chain([progress.finished]);
+            for former in former_values.filter(|former| *former != current) {
+                Box::pin(publisher.follow_agency(former, current.clone())).await?;
             }
         }
-        save(Progress { finished: after, unfinished: Vec::new() }).await
+        save(Progress { finished: current, unfinished: Vec::new() }).await
     }
 }

@@ -11,7 +11,7 @@ use std::path::Path;
 
 use zeroize::Zeroizing;
 
-use super::{COMING, KeyFileError, at, is_encrypted, names, read_text};
+use super::{COMING, KeyFileError, file_error, is_encrypted, names, read_text};
 
 /// The passphrase for encrypted keys. It is zeroed on drop and never printed.
 #[derive(Clone, PartialEq, Eq)]
@@ -73,7 +73,7 @@ impl Passphrase {
 
     fn ask(question: &str) -> Result<Option<Self>, KeyFileError> {
         let typed = rpassword::prompt_password(question).map(Zeroizing::new);
-        Ok(Self::new(&typed.map_err(at(Path::new("the terminal")))?))
+        Ok(Self::new(&typed.map_err(file_error(Path::new("the terminal")))?))
     }
 
     pub(super) fn as_bytes(&self) -> &[u8] {

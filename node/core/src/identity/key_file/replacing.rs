@@ -10,7 +10,7 @@ use std::{fs, io};
 use dela_os::atomic_file;
 use dela_os::atomic_file::unless_missing;
 
-use super::{KeyFileError, at, is_whole_key};
+use super::{KeyFileError, file_error, is_whole_key};
 use crate::identity::COMING_KEY;
 
 /// The staging folder, in the data folder, once all its files are written.
@@ -53,20 +53,21 @@ impl FileSet {
 
     /// Keeps the files in `folder` that the set changes, under another name. Keys are not kept.
     pub fn keeping_what_they_replace(mut self, folder: &Path) -> Result<Self, KeyFileError> {
-        let mut kept = Vec::new();
+        let mut copies = Vec::new();
         for (name, content, _) in &self.files {
             let path = folder.join(name);
-            let copy = format!("{name}.{REPLACED}");
-            if is_replaced_key(&copy) {
+            let copy_name = format!("{name}.{REPLACED}");
+            if is_replaced_key(&copy_name) {
                 continue;
             }
-            let before = unless_missing(fs::read(&path)).map_err(at(&path))?.unwrap_or_default();
-            let before = zeroize::Zeroizing::new(before);
-            if before != *content && !before.is_empty() {
-                kept.push((copy, before, 0o600));
+            let old_content =
+                unless_missing(fs::read(&path)).map_err(file_error(&path))?.unwrap_or_default();
+            let old_content = zeroize::Zeroizing::new(old_content);
+            if old_content != *content && !old_content.is_empty() {
+                copies.push((copy_name, old_content, 0o600));
             }
         }
-        self.files.extend(kept);
+        self.files.extend(copies);
         Ok(self)
     }
 
@@ -92,7 +93,7 @@ impl FileSet {
         if let Err(error) = write() {
             // Delete the partial folder, which may contain unencrypted keys.
             drop(fs::remove_dir_all(&partial));
-            return Err(at(&partial)(error));
+            return Err(file_error(&partial)(error));
         }
         finish(folder)
     }
@@ -103,7 +104,7 @@ pub fn finish(folder: &Path) -> Result<(), KeyFileError> {
     move_into_place(folder)?;
     for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
         if entry.file_name().to_str().is_some_and(is_replaced_key) {
-            fs::remove_file(entry.path()).map_err(at(&entry.path()))?;
+            fs::remove_file(entry.path()).map_err(file_error(&entry.path()))?;
         }
     }
     Ok(())
@@ -111,7 +112,7 @@ pub fn finish(folder: &Path) -> Result<(), KeyFileError> {
 
 /// Fails if a staged file that is no whole key would replace one, which may be the only copy.
 fn refuse_damaged_keys(coming: &Path, folder: &Path) -> Result<(), KeyFileError> {
-    for staged in atomic_file::list_folder(coming).map_err(at(coming))? {
+    for staged in atomic_file::list_folder(coming).map_err(file_error(coming))? {
         let name = staged.file_name().unwrap_or_default();
         // This is the only key that a set deletes.
         if name != COMING_KEY && is_whole_key(&folder.join(name)) && !is_whole_key(&staged) {
@@ -119,7 +120,7 @@ fn refuse_damaged_keys(coming: &Path, folder: &Path) -> Result<(), KeyFileError>
                 "it is damaged; delete the folder {COMING} and repeat the change of the keys, or \
                  restore a backup"
             );
-            return Err(at(&staged)(io::Error::new(io::ErrorKind::InvalidData, remedy)));
+            return Err(file_error(&staged)(io::Error::new(io::ErrorKind::InvalidData, remedy)));
         }
     }
     Ok(())
@@ -130,14 +131,14 @@ fn move_into_place(folder: &Path) -> Result<(), KeyFileError> {
     let partial = folder.join(PARTIAL);
     let coming = folder.join(COMING);
     if partial.exists() {
-        fs::remove_dir_all(&partial).map_err(at(&partial))?;
+        fs::remove_dir_all(&partial).map_err(file_error(&partial))?;
     }
     if !coming.exists() {
         return Ok(());
     }
 
     refuse_damaged_keys(&coming, folder)?;
-    let place = || -> io::Result<()> {
+    let move_staged_files = || -> io::Result<()> {
         for entry in fs::read_dir(&coming)? {
             let entry = entry?;
             let target = folder.join(entry.file_name());
@@ -154,7 +155,7 @@ fn move_into_place(folder: &Path) -> Result<(), KeyFileError> {
         fs::remove_dir(&coming)?;
         atomic_file::sync_folder(folder)
     };
-    place().map_err(at(&coming))
+    move_staged_files().map_err(file_error(&coming))
 }
 
 #[cfg(test)]

@@ -74,7 +74,7 @@ fn check_scrypt_cost(
     block_size: u16,
     parallelization: u16,
 ) -> Result<(), KeyFileError> {
-    let usual = parameters().unwrap();
+    let usual = new_encryption_parameters().unwrap();
     let Kdf::Scrypt(scrypt) = usual.kdf.clone() else { panic!("not scrypt") };
     let kdf = ScryptParams { cost_parameter, block_size, parallelization, ..scrypt };
     let parameters = Parameters { kdf: Kdf::Scrypt(kdf), encryption: usual.encryption };

@@ -79,7 +79,8 @@ impl LeftFederation {
     fn may_hold<'a>(&self, set: &'a RemovalSet) -> impl Iterator<Item = &'a Removal> + use<'a> {
         let had_peers = self.network([0; 32]).knows_others();
         let left_at = self.departure.left_at;
-        set.removals().filter(move |it| had_peers && left_at.is_none_or(|at| it.through <= at))
+        set.removals()
+            .filter(move |removal| had_peers && left_at.is_none_or(|at| removal.through <= at))
     }
 
     /// Returns the removals that must still reach this federation.
