@@ -195,6 +195,7 @@ impl Links {
     /// returns them.
     #[doc(hidden)]
     pub fn fetch_now(&self, is_meant: impl Fn(EntityId, &str) -> bool) -> LinkList {
+        // The list starts with only the totals.
         let mut list = self.list_where(|_| false);
         let mut state = self.state();
         let fetches_own = state.fetches_own();
@@ -291,9 +292,10 @@ impl Links {
     pub(crate) fn tested(&self) -> CheckedCounts {
         let mut tested = CheckedCounts::default();
         for entry in self.state().own() {
-            let Some(answers) = entry.answers() else { continue };
-            let add = |(met, missed): &mut (u64, u64), count| {
-                *(if answers { met } else { missed }) += count;
+            let Some(is_working) = entry.answers() else { continue };
+            let add = |(working, broken): &mut (u64, u64), distributions| {
+                let counter = if is_working { working } else { broken };
+                *counter += distributions;
             };
             add(&mut tested.access, entry.wanted.access);
             add(&mut tested.download, entry.wanted.download);
@@ -321,26 +323,12 @@ impl Links {
 
         let mut state = self.state();
         state.surplus = surplus;
-        let mut gone = Vec::new();
-        for entry in state.entries.values_mut() {
-            match wanted.get(&entry.id) {
-                Some(same) if entry.continues_as(same) => {
-                    entry.wanted = same.clone();
-                    wanted.remove(&entry.id);
-                }
-                // It starts again, so the old state needs another id.
-                Some(_) => {
-                    let mut old = entry.clone();
-                    old.id.push_str("-renamed");
-                    gone.push(old);
-                }
-                None => gone.push(entry.clone()),
-            }
-        }
+        let gone = state.update_known_links(&mut wanted);
 
         let mut new: Vec<LinkEntry> =
             wanted.into_iter().map(|(id, wanted)| LinkEntry::new(id, wanted, now)).collect();
         succession::hand_over(&gone, &mut new);
+        // Links that are gone stay in the state until their files have been retired.
         state.entries.extend(gone.iter().map(|entry| (entry.id.clone(), entry.clone())));
 
         let is_restored = core::mem::take(&mut state.is_listing_restored);
@@ -365,19 +353,17 @@ impl Links {
         let needed: BTreeSet<(EntityId, String)> = needed.collect();
 
         // A crash may have kept a link from noting that it had shared its file.
-        let own = gone.iter().map(|entry| {
-            (
-                entry.wanted.dataset,
-                FormerFile { name: entry.wanted.file_name.clone(), continues: true },
-            )
-        });
-        let former = gone.iter().chain(current());
-        let former = former.filter_map(|entry| Some((entry.wanted.dataset, entry.former.clone()?)));
+        let mut candidates = Vec::new();
+        for entry in gone {
+            let file = FormerFile { name: entry.wanted.file_name.clone(), continues: true };
+            candidates.push((entry.wanted.dataset, file));
+        }
+        for entry in gone.iter().chain(current()) {
+            candidates.extend(entry.former.clone().map(|file| (entry.wanted.dataset, file)));
+        }
 
-        let is_obsolete = |(dataset, file): &(EntityId, FormerFile)| {
-            !needed.contains(&(*dataset, file.name.clone()))
-        };
-        own.chain(former).filter(is_obsolete).collect()
+        candidates.retain(|(dataset, file)| !needed.contains(&(*dataset, file.name.clone())));
+        candidates
     }
 
     /// Returns the datasets and the file names of the links that are checked.
@@ -395,7 +381,8 @@ impl Links {
             state.entries.remove(&entry.id);
         }
         for entry in state.entries.values_mut().filter(|entry| entry.shared_at.is_some()) {
-            if entry.former.take_if(|former| retired.contains(former)).is_some() {
+            if entry.former.as_ref().is_some_and(|former| retired.contains(former)) {
+                entry.former = None;
                 LINK.write(&self.inner.folder.join(&entry.id), entry)?;
             }
         }
@@ -428,6 +415,30 @@ impl Links {
 }
 
 impl State {
+    /// Updates the links that are still declared, and takes those out of `declared`. Returns the others.
+    fn update_known_links(
+        &mut self,
+        declared: &mut BTreeMap<String, DeclaredLink>,
+    ) -> Vec<LinkEntry> {
+        let mut gone = Vec::new();
+        for entry in self.entries.values_mut() {
+            match declared.get(&entry.id) {
+                Some(link) if entry.continues_as(link) => {
+                    entry.wanted = link.clone();
+                    declared.remove(&entry.id);
+                }
+                // It starts again, so the old state needs another id.
+                Some(_) => {
+                    let mut old = entry.clone();
+                    old.id.push_str("-renamed");
+                    gone.push(old);
+                }
+                None => gone.push(entry.clone()),
+            }
+        }
+        gone
+    }
+
     /// Returns the links of the agency's own datasets.
     fn own(&self) -> impl Iterator<Item = &LinkEntry> {
         self.entries.values().filter(|entry| !entry.is_listed())

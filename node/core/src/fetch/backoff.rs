@@ -7,6 +7,7 @@
 
 use core::time::Duration;
 
+use core::ops::RangeInclusive;
 use dela_protocol::time::Timestamp;
 
 use crate::tasks::Backoff;
@@ -38,30 +39,31 @@ pub(crate) enum RunResult {
 /// started together do not all contact one server at once.
 pub(crate) fn next(now: Timestamp, every: Duration, ended: RunResult, jitter: u64) -> Timestamp {
     let wait = match ended {
-        // Up to a tenth earlier or later.
         RunResult::Success | RunResult::Failure { is_transient: false, .. } => {
-            spread(every, 90, 20, jitter)
+            random_share(every, 90..=110, jitter)
         }
         RunResult::Failure { failures, retry_after, .. } => {
             let wait = Backoff::new(RETRY_FIRST, every).pause(failures);
-            let wait = spread(wait, 75, 50, jitter).min(every);
+            let wait = random_share(wait, 75..=125, jitter).min(every);
             wait.max(retry_after.unwrap_or_default().min(WAIT_MAX))
         }
     };
     now.after(wait)
 }
 
-/// Returns `percent` of a duration, plus a random share of up to `width` percent.
-fn spread(time: Duration, percent: u64, width: u64, jitter: u64) -> Duration {
-    let steps = percent * 100 + jitter % (width * 100 + 1);
+/// Returns a share of a duration that `jitter` chooses from a range of percentages.
+fn random_share(time: Duration, percent: RangeInclusive<u64>, jitter: u64) -> Duration {
+    let width = percent.end() - percent.start();
+    let basis_points = percent.start() * 100 + jitter % (width * 100 + 1);
     let millis = u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
-    Duration::from_millis(millis / 10_000 * steps + millis % 10_000 * steps / 10_000)
+    // The remainder is scaled separately, so that the product does not overflow.
+    Duration::from_millis(millis / 10_000 * basis_points + millis % 10_000 * basis_points / 10_000)
 }
 
 /// Returns whether a run is due. A time further ahead than [`next`] ever returns was set before the
 /// clock was put back, so it counts as due.
 pub(crate) fn is_due(now: Timestamp, next: Timestamp, every: Duration) -> bool {
-    let longest = spread(every, 110, 0, 0).max(WAIT_MAX);
+    let longest = random_share(every, 110..=110, 0).max(WAIT_MAX);
     next <= now || next > now.after(longest)
 }
 

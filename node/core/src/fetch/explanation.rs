@@ -26,6 +26,20 @@ pub(super) fn read(response: &mut Response<Body>, url: &str) -> Option<String> {
     summarise(&String::from_utf8_lossy(&body), url)
 }
 
+/// A long query value may be an API key, which the server may repeat encoded or decoded.
+fn without_query_values(mut text: String, url: &str) -> String {
+    let query = url.split_once('?').map_or("", |(_, query)| query);
+    let decoded_values = form_urlencoded::parse(query.as_bytes()).map(|(_, value)| value);
+    let raw_values =
+        query.split('&').filter_map(|pair| pair.split_once('=')).map(|(_, value)| value.into());
+    for value in decoded_values.chain(raw_values) {
+        if value.len() >= KEY_CHARS_MIN {
+            text = text.replace(&*value, "…");
+        }
+    }
+    text
+}
+
 /// Reduces a response body to one short line without tags. Returns `None` for an HTML page.
 fn summarise(body: &str, url: &str) -> Option<String> {
     if body.to_ascii_lowercase().contains("<html") {
@@ -39,16 +53,7 @@ fn summarise(body: &str, url: &str) -> Option<String> {
         text = between_tags.collect::<Vec<_>>().join(" ");
     }
 
-    // A long query value may be an API key, which the server may repeat encoded or decoded.
-    let query = url.split_once('?').map_or("", |(_, query)| query);
-    let decoded_values = form_urlencoded::parse(query.as_bytes()).map(|(_, value)| value);
-    let raw_values =
-        query.split('&').filter_map(|pair| pair.split_once('=')).map(|(_, value)| value.into());
-    for value in decoded_values.chain(raw_values) {
-        if value.len() >= KEY_CHARS_MIN {
-            text = text.replace(&*value, "…");
-        }
-    }
+    let text = without_query_values(text, url);
 
     let words = text.split(|letter: char| letter.is_whitespace() || letter.is_control());
     let line = words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ");

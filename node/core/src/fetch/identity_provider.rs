@@ -76,8 +76,11 @@ impl ProviderClient {
         // The limit applies after decompression.
         let limit = u64::try_from(RESPONSE_BYTES_MAX).unwrap_or_default();
         let mut bytes = Vec::new();
-        let read = body.into_reader().take(limit + 1).read_to_end(&mut bytes);
-        if read.map_err(|error| failed(error.into()))? > RESPONSE_BYTES_MAX {
+        body.into_reader()
+            .take(limit + 1)
+            .read_to_end(&mut bytes)
+            .map_err(|error| failed(error.into()))?;
+        if bytes.len() > RESPONSE_BYTES_MAX {
             return Err(failed(ureq::Error::BodyExceedsLimit(limit)));
         }
         Ok(Response::from_parts(parts, bytes))

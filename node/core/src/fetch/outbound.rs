@@ -112,36 +112,27 @@ impl Outbound {
         peer_proxy: Option<&str>,
         data: &Path,
     ) -> Result<Self, String> {
-        let exceptions = NoProxy::parse(&settings.no_proxy).map_err(at("no_proxy"))?;
-        let proxy = settings.proxy.as_ref().map(|url| Proxy::parse(&url.0));
-        let proxy = proxy.transpose().map_err(at("proxy"))?;
-        if proxy.as_ref().is_some_and(Proxy::is_https) {
-            return Err(at("proxy")("the URL must begin with http://, also for HTTPS requests"));
-        }
-        let has_other_use = settings.delegate_address_check || !settings.no_proxy.is_empty();
-        if proxy.is_none() && has_other_use {
-            return Err(at("proxy")("`no_proxy` and `delegate_address_check` require it"));
-        }
-        let mut proxy = proxy.map(|proxy| proxy.with_exceptions(exceptions));
-
+        let mut proxy = parse_proxy(settings)?;
         let peer_proxy = peer_proxy.map(Proxy::parse).transpose();
         let mut peer_proxy = peer_proxy.map_err(|error| format!("`proxy`: {error}"))?;
-        if proxy.as_ref().map(Proxy::authority) == peer_proxy.as_ref().map(Proxy::authority) {
+        let is_same_proxy =
+            proxy.as_ref().map(Proxy::authority) == peer_proxy.as_ref().map(Proxy::authority);
+        if is_same_proxy {
             peer_proxy = None;
         }
 
         if let Some(file) = &settings.proxy_credentials_file {
             // With two different proxies, the credentials belong to `outbound.proxy` alone.
             let owner = if proxy.is_some() { &mut proxy } else { &mut peer_proxy };
-            let logged_in = log_in(owner.take(), &data.join(file));
-            *owner = Some(logged_in.map_err(at("proxy_credentials_file"))?);
+            let logged_in = with_proxy_credentials(owner.take(), &data.join(file));
+            *owner = Some(logged_in.map_err(error_in("proxy_credentials_file"))?);
         }
 
         let mut web = Policy::default();
         web.proxy = proxy;
         web.delegates_address_check = settings.delegate_address_check;
         if let Some(file) = &settings.ca_file {
-            web.roots = Roots::with_file(&data.join(file)).map_err(at("ca_file"))?;
+            web.roots = Roots::with_file(&data.join(file)).map_err(error_in("ca_file"))?;
         }
 
         let mut peers = web.clone();
@@ -151,7 +142,8 @@ impl Outbound {
 
         let credentials =
             settings.credentials.iter().map(|credential| read_credential(credential, data));
-        let credentials = credentials.collect::<Result<Vec<_>, _>>().map_err(at("credentials"))?;
+        let credentials =
+            credentials.collect::<Result<Vec<_>, _>>().map_err(error_in("credentials"))?;
         Ok(Self { web: Arc::new(web), credentials: Arc::new(credentials), peers: Arc::new(peers) })
     }
 
@@ -161,7 +153,7 @@ impl Outbound {
         settings: &[CredentialSettings],
         data: &Path,
     ) -> Result<Self, String> {
-        let credentials = settings.iter().map(|one| read_credential(one, data));
+        let credentials = settings.iter().map(|credential| read_credential(credential, data));
         Ok(Self { credentials: Arc::new(credentials.collect::<Result<_, _>>()?), ..self.clone() })
     }
 
@@ -176,8 +168,26 @@ impl Outbound {
     }
 }
 
+/// Returns the proxy in `outbound.proxy`, with the hosts that bypass it.
+fn parse_proxy(settings: &OutboundSettings) -> Result<Option<Proxy>, String> {
+    let exceptions = NoProxy::parse(&settings.no_proxy).map_err(error_in("no_proxy"))?;
+    let Some(url) = &settings.proxy else {
+        let needs_proxy = settings.delegate_address_check || !settings.no_proxy.is_empty();
+        if needs_proxy {
+            return Err(error_in("proxy")("`no_proxy` and `delegate_address_check` require it"));
+        }
+        return Ok(None);
+    };
+
+    let proxy = Proxy::parse(&url.0).map_err(error_in("proxy"))?;
+    if proxy.is_https() {
+        return Err(error_in("proxy")("the URL must begin with http://, also for HTTPS requests"));
+    }
+    Ok(Some(proxy.with_exceptions(exceptions)))
+}
+
 /// Returns a function that prefixes an error with the name of its setting.
-fn at<E: fmt::Display>(setting: &'static str) -> impl FnOnce(E) -> String {
+fn error_in<E: fmt::Display>(setting: &'static str) -> impl FnOnce(E) -> String {
     move |error| format!("`outbound.{setting}`: {error}")
 }
 
@@ -186,7 +196,7 @@ pub(crate) fn read_secret(file: &Path) -> Result<Zeroizing<String>, String> {
     Ok(Zeroizing::new(text.trim_start_matches('\u{feff}').to_owned()))
 }
 
-fn log_in(proxy: Option<Proxy>, file: &Path) -> Result<Proxy, String> {
+fn with_proxy_credentials(proxy: Option<Proxy>, file: &Path) -> Result<Proxy, String> {
     let proxy = proxy.ok_or("there is no proxy; set `outbound.proxy`")?;
     if proxy.has_credentials() {
         return Err("the proxy's URL has credentials too; remove them there".to_owned());

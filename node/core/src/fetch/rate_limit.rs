@@ -17,7 +17,7 @@ const RETRIES_MAX: u32 = 6;
 
 /// Returns the pause before the same request is sent again, or `None` to give up. `left` is the
 /// time that remains of the run.
-pub(super) fn pause(error: &FetchError, retries: u32, left: Duration) -> Option<Duration> {
+pub(super) fn pause(error: &FetchError, retries: u32, time_left: Duration) -> Option<Duration> {
     if retries >= RETRIES_MAX {
         return None;
     }
@@ -28,7 +28,7 @@ pub(super) fn pause(error: &FetchError, retries: u32, left: Duration) -> Option<
     };
     // Servers round down to whole seconds, so 0 does not mean at once.
     let pause = Duration::from_secs(seconds.max(1));
-    (pause <= PAUSE_MAX && pause < left).then_some(pause)
+    (pause <= PAUSE_MAX && pause < time_left).then_some(pause)
 }
 
 #[cfg(test)]

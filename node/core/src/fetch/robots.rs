@@ -51,6 +51,12 @@ struct CachedFile {
     fetched_at: Option<Timestamp>,
 }
 
+impl CachedFile {
+    fn is_fresh(&self, now: Timestamp) -> bool {
+        self.fetched_at.is_some_and(|at| at <= now && now.since(at) < FRESH_FOR)
+    }
+}
+
 impl RobotsCache {
     /// Downloads a file, or returns the error of a recent request for it that got no response.
     fn download(
@@ -81,12 +87,13 @@ impl RobotsCache {
         let mut files = self.files.lock();
         files.remove(&url);
 
-        let mut total = bytes.len() + files.values().map(|file| file.bytes.len()).sum::<usize>();
-        while files.len() >= ORIGINS_MAX || total > CACHED_BYTES_MAX {
+        let mut total_bytes =
+            bytes.len() + files.values().map(|file| file.bytes.len()).sum::<usize>();
+        while files.len() >= ORIGINS_MAX || total_bytes > CACHED_BYTES_MAX {
             let oldest = files.iter().min_by_key(|(_, file)| file.fetched_at);
             let oldest_url = oldest.map(|(url, _)| url.clone());
             let Some(evicted) = oldest_url.and_then(|url| files.remove(&url)) else { break };
-            total -= evicted.bytes.len();
+            total_bytes -= evicted.bytes.len();
         }
         files.insert(url, CachedFile { bytes, fetched_at: Some(now) });
     }
@@ -127,7 +134,7 @@ impl Robots {
         url: &CheckedUrl,
         fetch: impl FnOnce(&str) -> Result<Vec<u8>, FetchError>,
     ) -> Result<(), FetchError> {
-        let file = self.file(url, fetch)?;
+        let file = self.cached_or_fetched_file(url, fetch)?;
         if file.is_empty() {
             return Ok(());
         }
@@ -141,15 +148,16 @@ impl Robots {
         Err(FetchError::Refused { address: url.shown(), reason })
     }
 
-    fn file(
+    fn cached_or_fetched_file(
         &self,
         url: &CheckedUrl,
         fetch: impl FnOnce(&str) -> Result<Vec<u8>, FetchError>,
     ) -> Result<Arc<[u8]>, FetchError> {
         let robots_url = url.robots_url();
         let cached = self.cache.files.lock().get(&robots_url).cloned();
-        let is_fresh = |at: Timestamp| at <= self.now && self.now.since(at) < FRESH_FOR;
-        if let Some(file) = cached.as_ref().filter(|file| file.fetched_at.is_some_and(is_fresh)) {
+        if let Some(file) = &cached
+            && file.is_fresh(self.now)
+        {
             return Ok(Arc::clone(&file.bytes));
         }
 
@@ -172,30 +180,39 @@ impl Robots {
                 let reason = format!("{ROBOTS} gave no response, {RULES_UNKNOWN}");
                 return cached.map(|file| file.bytes).ok_or_else(|| refuse(reason));
             }
-            Err(FetchError::TooLong { .. }) => {
-                return Err(refuse(format!("{ROBOTS} is larger than 8 MiB")));
+            Err(error) => {
+                require_absent_rules(error, url, &robots_url)?;
+                Arc::default()
             }
-            Err(FetchError::Unreachable { address, reason }) if address != robots_url => {
-                return Err(refuse(format!(
-                    "{ROBOTS} redirects to {address}: {reason}, {RULES_UNKNOWN}"
-                )));
-            }
-            Err(FetchError::Unreachable { reason, .. }) => {
-                return Err(FetchError::Unreachable { address: url.shown(), reason });
-            }
-            Err(error @ FetchError::Status { status: 429, .. }) => return Err(error),
-            // The proxy's refusal reveals nothing about the rules, so it is not cached.
-            Err(FetchError::Refused { reason, .. })
-                if cause == Some(FetchCause::OutboundSetting) =>
-            {
-                return Err(refuse(reason));
-            }
-            // A client error, or a redirect that cannot be followed, means that there are no rules.
-            Err(FetchError::Status { .. } | FetchError::Refused { .. }) => Arc::default(),
         };
 
         self.cache.insert(robots_url, Arc::clone(&bytes), self.now);
         Ok(bytes)
+    }
+}
+
+/// Succeeds if a failed request for `robots_url` means that the host has no rules. Otherwise returns
+/// the error for `url`.
+fn require_absent_rules(
+    error: FetchError,
+    url: &CheckedUrl,
+    robots_url: &str,
+) -> Result<(), FetchError> {
+    let refuse = |reason: String| Err(FetchError::Refused { address: url.shown(), reason });
+    let is_proxy_refusal = fetch_cause(&error) == Some(FetchCause::OutboundSetting);
+    match error {
+        FetchError::TooLong { .. } => refuse(format!("{ROBOTS} is larger than 8 MiB")),
+        FetchError::Unreachable { address, reason } if address != robots_url => {
+            refuse(format!("{ROBOTS} redirects to {address}: {reason}, {RULES_UNKNOWN}"))
+        }
+        FetchError::Unreachable { reason, .. } => {
+            Err(FetchError::Unreachable { address: url.shown(), reason })
+        }
+        FetchError::Status { status: 429, .. } => Err(error),
+        // The proxy's refusal reveals nothing about the rules, so it is not cached.
+        FetchError::Refused { reason, .. } if is_proxy_refusal => refuse(reason),
+        // A client error, or a redirect that cannot be followed, means that there are no rules.
+        FetchError::Status { .. } | FetchError::Refused { .. } => Ok(()),
     }
 }
 

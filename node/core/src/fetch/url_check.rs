@@ -35,34 +35,10 @@ impl CheckedUrl {
             return Err(refuse("the URL is longer than 8,192 bytes"));
         }
 
-        let text = escaped(text.trim().split('#').next().unwrap_or_default());
-        let uri = to_uri(&text).as_deref().unwrap_or(&text).parse::<Uri>().ok();
-        let uri = if text.contains(char::is_control) { None } else { uri };
-        let uri = uri.ok_or_else(|| refuse("it is not a valid URL"))?;
-        match uri.scheme_str() {
-            Some("http" | "https") => {}
-            Some(_) => return Err(refuse("the scheme is not http or https")),
-            None => return Err(refuse("the URL is not absolute")),
-        }
-
-        let Some(authority) = uri.authority().filter(|authority| !authority.host().is_empty())
-        else {
-            return Err(refuse("the URL has no host"));
-        };
-        if authority.as_str().contains('@') {
-            return Err(refuse(
-                "the URL contains a user name or password, which would be displayed and logged",
-            ));
-        }
-
-        let has_port = authority.as_str().len() > authority.host().len();
-        match authority.port_u16() {
-            None if has_port => return Err(refuse("the port is not a number up to 65535")),
-            Some(port) if port < FREE_PORT_MIN && port != 80 && port != 443 => {
-                return Err(refuse("the port is reserved for a service other than HTTP"));
-            }
-            _ => {}
-        }
+        let without_fragment = text.trim().split('#').next().unwrap_or_default();
+        let text = escaped(without_fragment);
+        let uri = parse_uri(&text).ok_or_else(|| refuse("it is not a valid URL"))?;
+        require_allowed(&uri).map_err(refuse)?;
         Ok(Self { text, uri })
     }
 
@@ -128,6 +104,40 @@ impl CheckedUrl {
     }
 }
 
+fn parse_uri(iri: &str) -> Option<Uri> {
+    if iri.contains(char::is_control) {
+        return None;
+    }
+    to_uri(iri).as_deref().unwrap_or(iri).parse().ok()
+}
+
+/// Checks the scheme, the host and the port of a URL. The error is the reason for a refusal.
+fn require_allowed(uri: &Uri) -> Result<(), &'static str> {
+    match uri.scheme_str() {
+        Some("http" | "https") => {}
+        Some(_) => return Err("the scheme is not http or https"),
+        None => return Err("the URL is not absolute"),
+    }
+
+    let Some(authority) = uri.authority().filter(|authority| !authority.host().is_empty()) else {
+        return Err("the URL has no host");
+    };
+    if authority.as_str().contains('@') {
+        return Err(
+            "the URL contains a user name or password, which would be displayed and logged",
+        );
+    }
+
+    let has_port = authority.as_str().len() > authority.host().len();
+    match authority.port_u16() {
+        None if has_port => Err("the port is not a number up to 65535"),
+        Some(port) if port < FREE_PORT_MIN && port != 80 && port != 443 => {
+            Err("the port is reserved for a service other than HTTP")
+        }
+        _ => Ok(()),
+    }
+}
+
 /// Percent-encodes characters that people type but an IRI cannot contain, as in the filter
 /// `fq=tags:"open data"`.
 fn escaped(text: &str) -> String {
@@ -138,15 +148,18 @@ fn escaped(text: &str) -> String {
 /// `@`.
 pub(super) fn shown(text: &str) -> String {
     let clean: String = text.chars().filter(|c| !c.is_control()).take(300).collect();
-    let (before, query) = match clean.split_once('?') {
-        Some((before, _)) => (before.to_owned(), "?…"),
+    let (without_query, query) = match clean.split_once('?') {
+        Some((without_query, _)) => (without_query.to_owned(), "?…"),
         None => (clean, ""),
     };
-    let bare = match (before.split_once("://"), before.rsplit_once('@')) {
-        (Some((scheme, _)), Some((_, rest))) => format!("{scheme}://…@{rest}"),
-        _ => before,
-    };
-    format!("{bare}{query}")
+    let without_credentials =
+        match (without_query.split_once("://"), without_query.rsplit_once('@')) {
+            (Some((scheme, _)), Some((_, after_credentials))) => {
+                format!("{scheme}://…@{after_credentials}")
+            }
+            _ => without_query,
+        };
+    format!("{without_credentials}{query}")
 }
 
 #[cfg(test)]

@@ -185,7 +185,7 @@ impl Web {
                 .timeout_recv_response(Some(self.limits.pause))
                 .timeout_per_read(Some(self.limits.pause));
             let named = self.named.as_ref().map_or_default(CheckedUrl::host);
-            self.outbound.web.guarded_agent(config, guard(self.networks.clone(), named))
+            self.outbound.web.guarded_agent(config, address_guard(self.networks.clone(), named))
         })
     }
 
@@ -197,7 +197,9 @@ impl Web {
         json_body: Option<&str>,
         to: &mut dyn Write,
     ) -> Result<Answer, FetchError> {
-        Ok(self.follow_patiently(request, PageQuery { json_body, ..PageQuery::default() }, to)?.0)
+        Ok(self
+            .follow_with_retries(request, PageQuery { json_body, ..PageQuery::default() }, to)?
+            .0)
     }
 
     /// Like [`Self::save`], and also returns the response's place among pages.
@@ -208,8 +210,8 @@ impl Web {
         to: &mut dyn Write,
     ) -> Result<(Answer, PageLinks), FetchError> {
         let query = PageQuery { is_page: true, ..query };
-        let (mut answer, headers) = self.follow_patiently(request, query, to)?;
-        let (next, has_previous) = adjacent_pages(&links(&headers));
+        let (mut answer, headers) = self.follow_with_retries(request, query, to)?;
+        let (next, has_previous) = adjacent_pages(&link_headers(&headers));
         let headers = PageHeaders::read(|name| headers.get(name)?.to_str().ok());
         // A first page and its validators may stay the same while the table grows.
         if headers.is_paged()
@@ -226,7 +228,7 @@ impl Web {
     }
 
     /// Like [`Self::follow`], but waits out a source's rate limit. An error response writes nothing.
-    fn follow_patiently(
+    fn follow_with_retries(
         &self,
         request: &Request<'_>,
         query: PageQuery<'_>,
@@ -238,8 +240,10 @@ impl Web {
                 Err(error) if matches!(self.purpose, Purpose::Source) => error,
                 result => return result,
             };
-            let left = self.deadline.saturating_duration_since(Instant::now());
-            let Some(pause) = rate_limit::pause(&error, retries, left) else { return Err(error) };
+            let time_left = self.deadline.saturating_duration_since(Instant::now());
+            let Some(pause) = rate_limit::pause(&error, retries, time_left) else {
+                return Err(error);
+            };
             tracing::info!(%error, seconds = pause.as_secs(), "pausing for a server's rate limit");
             self.wait(pause);
             retries += 1;
@@ -254,19 +258,19 @@ impl Web {
         message: &str,
     ) -> Result<(), FetchError> {
         let address = CheckedUrl::read(address)?;
-        let left = self.left(&address, self.deadline)?;
+        let time_left = self.time_left(&address, self.deadline)?;
         let mut builder = self.agent().post(address.uri().clone()).content_type("application/json");
         for (name, value) in headers {
             builder = builder.header(*name, value);
         }
-        let answer = builder.config().timeout_global(Some(left)).build().send(message);
+        let answer = builder.config().timeout_global(Some(time_left)).build().send(message);
         let answer = answer.map_err(|error| failure(&address, 0, error))?;
 
         let status = answer.status();
         if status.is_success() {
             Ok(())
         } else {
-            Err(self.refusal(&address, status, answer.headers()))
+            Err(self.status_error(&address, status, answer.headers()))
         }
     }
 
@@ -297,13 +301,19 @@ impl Web {
     }
 
     /// Converts an error response, which may be the proxy's own.
-    fn refusal(&self, address: &CheckedUrl, status: StatusCode, headers: &HeaderMap) -> FetchError {
+    fn status_error(
+        &self,
+        address: &CheckedUrl,
+        status: StatusCode,
+        headers: &HeaderMap,
+    ) -> FetchError {
         if self.outbound.web.proxy.is_some()
             && let Some(error) = ConnectError::of_response(status, headers)
         {
             return outbound::fetch_error(address.shown(), &error);
         }
-        let retry_after = text(headers, header::RETRY_AFTER).and_then(|text| seconds(&text));
+        let retry_after =
+            header_text(headers, header::RETRY_AFTER).and_then(|text| parse_retry_after(&text));
         FetchError::Status { address: address.shown(), status: status.as_u16(), retry_after }
     }
 
@@ -345,7 +355,7 @@ impl Web {
         address: &CheckedUrl,
         request: &Request<'_>,
         query: PageQuery<'_>,
-        left: Duration,
+        time_left: Duration,
     ) -> Result<Response<Body>, ureq::Error> {
         let source =
             if matches!(self.purpose, Purpose::Source) { self.named.as_ref() } else { None };
@@ -359,7 +369,7 @@ impl Web {
             if let Some((name, value)) = credential {
                 builder = builder.header(name, value);
             }
-            return builder.config().timeout_global(Some(left)).build().send(json_body);
+            return builder.config().timeout_global(Some(time_left)).build().send(json_body);
         }
 
         let mut builder =
@@ -378,7 +388,7 @@ impl Web {
                 builder = builder.header(header::IF_MODIFIED_SINCE, modified);
             }
         }
-        builder.config().timeout_global(Some(left)).build().call()
+        builder.config().timeout_global(Some(time_left)).build().call()
     }
 
     /// Fetches one URL, without following a redirect.
@@ -391,9 +401,9 @@ impl Web {
         to: &mut dyn Write,
     ) -> Result<RequestOutcome, FetchError> {
         *self.explanation.lock() = None;
-        let left = self.left(address, deadline)?;
+        let time_left = self.time_left(address, deadline)?;
         let mut response = self
-            .send(address, request, query, left)
+            .send(address, request, query, time_left)
             .map_err(|error| failure(address, request.bytes_max, error))?;
 
         let status = response.status();
@@ -404,54 +414,41 @@ impl Web {
             StatusCode::NOT_MODIFIED if request.known.is_some() => {
                 return Ok(RequestOutcome::Answered(Answer::NotModified, HeaderMap::new()));
             }
-            _ if is_redirect(status) => {
-                let Some(location) = response.headers().get(header::LOCATION) else {
-                    return Err(self.refusal(address, status, response.headers()));
-                };
-                let next = address.redirect_to(location.as_bytes())?;
-                return Ok(match status {
-                    StatusCode::SEE_OTHER => RequestOutcome::SeeOther(next),
-                    _ => RequestOutcome::Redirect(next),
-                });
-            }
+            _ if is_redirect(status) => return self.redirect(address, status, response.headers()),
             _ => {
                 if matches!(self.purpose, Purpose::Source) {
                     *self.explanation.lock() = explanation::read(&mut response, address.as_str());
                 }
-                return Err(self.refusal(address, status, response.headers()));
+                return Err(self.status_error(address, status, response.headers()));
             }
         }
 
-        let headers = response.headers();
-        let document = Document {
-            address: address.as_str().to_owned(),
-            media_type: text(headers, header::CONTENT_TYPE),
-            validators: Validators {
-                etag: text(headers, header::ETAG).filter(|etag| is_short(etag)),
-                last_modified: text(headers, header::LAST_MODIFIED).filter(|text| is_short(text)),
-            },
-            body: Vec::new(),
-        };
-
-        // ureq removes the header for a coding that it has decoded.
-        if let Some(coding) = text(headers, header::CONTENT_ENCODING)
-            && coding
-                .split(',')
-                .any(|name| CODINGS.contains(&name.trim().to_ascii_lowercase().as_str()))
-        {
-            let coding: String = coding.chars().take(40).collect();
-            let reason =
-                format!("the response has the content encoding {coding}, which was not requested");
-            return Err(unreachable(address, reason));
-        }
-
-        self.body(address, response.body_mut(), request.bytes_max, deadline, to)?;
+        let document = document_without_body(address, response.headers());
+        require_decoded(address, response.headers())?;
+        self.copy_body(address, response.body_mut(), request.bytes_max, deadline, to)?;
         let (head, _) = response.into_parts();
         Ok(RequestOutcome::Answered(Answer::Found(document), head.headers))
     }
 
+    /// Validates the target of a response that redirects.
+    fn redirect(
+        &self,
+        address: &CheckedUrl,
+        status: StatusCode,
+        headers: &HeaderMap,
+    ) -> Result<RequestOutcome, FetchError> {
+        let Some(location) = headers.get(header::LOCATION) else {
+            return Err(self.status_error(address, status, headers));
+        };
+        let next = address.redirect_to(location.as_bytes())?;
+        Ok(match status {
+            StatusCode::SEE_OTHER => RequestOutcome::SeeOther(next),
+            _ => RequestOutcome::Redirect(next),
+        })
+    }
+
     /// Copies a response body to `to`, within the size limit and the deadline.
-    fn body(
+    fn copy_body(
         &self,
         address: &CheckedUrl,
         body: &mut Body,
@@ -470,7 +467,7 @@ impl Web {
         // The loop enforces the size limit itself.
         let mut reader = body.with_config().limit(u64::MAX).reader();
         loop {
-            self.left(address, deadline)?;
+            self.time_left(address, deadline)?;
             let read = match reader.read(&mut chunk) {
                 Ok(0) => return Ok(()),
                 Ok(read) => read,
@@ -489,15 +486,15 @@ impl Web {
     }
 
     /// Returns the time until the deadline. Fails if it has passed or the run is cancelled.
-    fn left(&self, address: &CheckedUrl, deadline: Instant) -> Result<Duration, FetchError> {
+    fn time_left(&self, address: &CheckedUrl, deadline: Instant) -> Result<Duration, FetchError> {
         if self.stop.is_cancelled() {
             return Err(unreachable(address, "the run was cancelled"));
         }
-        let left = deadline.saturating_duration_since(Instant::now());
-        if left.is_zero() {
+        let remaining = deadline.saturating_duration_since(Instant::now());
+        if remaining.is_zero() {
             return Err(unreachable(address, "the request timed out"));
         }
-        Ok(left)
+        Ok(remaining)
     }
 }
 
@@ -508,9 +505,9 @@ impl Fetch for Web {
 
     fn get_with_links(&self, request: &Request<'_>) -> Result<(Answer, Vec<String>), FetchError> {
         let mut body = Vec::new();
-        Ok(match self.follow_patiently(request, PageQuery::default(), &mut body)? {
+        Ok(match self.follow_with_retries(request, PageQuery::default(), &mut body)? {
             (Answer::Found(document), headers) => {
-                (Answer::Found(Document { body, ..document }), links(&headers))
+                (Answer::Found(Document { body, ..document }), link_headers(&headers))
             }
             (Answer::NotModified, _) => (Answer::NotModified, Vec::new()),
         })
@@ -531,25 +528,51 @@ fn is_redirect(status: StatusCode) -> bool {
     matches!(status.as_u16(), 301 | 302 | 303 | 307 | 308)
 }
 
+fn document_without_body(address: &CheckedUrl, headers: &HeaderMap) -> Document {
+    let validator = |name| header_text(headers, name).filter(|text| is_short_validator(text));
+    Document {
+        address: address.as_str().to_owned(),
+        media_type: header_text(headers, header::CONTENT_TYPE),
+        validators: Validators {
+            etag: validator(header::ETAG),
+            last_modified: validator(header::LAST_MODIFIED),
+        },
+        body: Vec::new(),
+    }
+}
+
+/// Fails if a body is still encoded. ureq removes the header for a coding that it has decoded.
+fn require_decoded(address: &CheckedUrl, headers: &HeaderMap) -> Result<(), FetchError> {
+    let Some(coding) = header_text(headers, header::CONTENT_ENCODING) else { return Ok(()) };
+    let is_known_coding = |name: &str| CODINGS.contains(&name.trim().to_ascii_lowercase().as_str());
+    if !coding.split(',').any(is_known_coding) {
+        return Ok(());
+    }
+
+    let coding: String = coding.chars().take(40).collect();
+    let reason = format!("the response has the content encoding {coding}, which was not requested");
+    Err(unreachable(address, reason))
+}
+
 fn has_range_of_rows(headers: &HeaderMap) -> bool {
     PageHeaders::read(|name| headers.get(name)?.to_str().ok()).range_unit.is_some()
 }
 
-fn links(headers: &HeaderMap) -> Vec<String> {
+fn link_headers(headers: &HeaderMap) -> Vec<String> {
     let links = headers.get_all(header::LINK).iter();
     links.map(|link| String::from_utf8_lossy(link.as_bytes()).into_owned()).collect()
 }
 
-fn is_short(text: &str) -> bool {
+fn is_short_validator(text: &str) -> bool {
     text.len() <= VALIDATOR_BYTES_MAX
 }
 
-fn text(headers: &HeaderMap, name: header::HeaderName) -> Option<String> {
+fn header_text(headers: &HeaderMap, name: header::HeaderName) -> Option<String> {
     headers.get(name)?.to_str().ok().map(str::to_owned)
 }
 
 /// Parses `Retry-After`, which is a number of seconds or a date.
-fn seconds(text: &str) -> Option<u64> {
+fn parse_retry_after(text: &str) -> Option<u64> {
     let text = text.trim();
     let wait = if let Ok(seconds) = text.parse() {
         Duration::from_secs(seconds)
@@ -596,16 +619,17 @@ pub(super) fn failure(address: &CheckedUrl, bytes_max: usize, error: ureq::Error
 }
 
 /// Returns the SSRF guard: a private address must be listed, and belong to the host `named`.
-fn guard(networks: Networks, named: String) -> Guard {
+fn address_guard(networks: Networks, source_host: String) -> Guard {
     Box::new(move |host: &str, address: IpAddr| {
-        let objection = if is_public(address) {
+        let is_listed = networks.contains(address);
+        if is_public(address) || (is_listed && host == source_host) {
             return Ok(());
-        } else if !networks.contains(address) {
-            format!(" and is not listed in `{}`", networks.setting())
-        } else if host != named {
+        }
+
+        let objection = if is_listed {
             ", and it is not the host in the source's own URL".to_owned()
         } else {
-            return Ok(());
+            format!(" and is not listed in `{}`", networks.setting())
         };
         Err(format!("the host resolves to {address}, {NOT_PUBLIC}{objection}"))
     })

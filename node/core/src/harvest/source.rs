@@ -196,9 +196,9 @@ impl Sources {
             entries.insert(entry.id.clone(), entry);
         }
 
-        let mut oldest: Vec<&SourceEntry> = entries.values().collect();
-        oldest.sort_by_key(|entry| (entry.added_at, entry.id.clone()));
-        for entry in oldest {
+        let mut oldest_first: Vec<&SourceEntry> = entries.values().collect();
+        oldest_first.sort_by_key(|entry| (entry.added_at, entry.id.clone()));
+        for entry in oldest_first {
             entry.register(&shares);
         }
 
@@ -227,7 +227,8 @@ impl Sources {
     /// Lets the sources run that wait because the node went back in time. Writes to the disk.
     pub(crate) fn stop_waiting(&self) -> Result<(), SourceFault> {
         let mut state = self.state();
-        let waiting: Vec<_> = state.entries.values().filter(|it| it.is_restored).cloned().collect();
+        let waiting: Vec<_> =
+            state.entries.values().filter(|entry| entry.is_restored).cloned().collect();
         for entry in waiting {
             self.save(&mut state, SourceEntry { is_restored: false, ..entry })?;
         }
@@ -293,8 +294,8 @@ impl Sources {
             id,
             address: new.address.clone(),
             kind: new.kind.unwrap_or_default(),
-            every_minutes: every(new.every_minutes.unwrap_or(EVERY_MINUTES))?,
-            grace_hours: grace(new.grace_hours.unwrap_or(GRACE_HOURS))?,
+            every_minutes: validated_interval(new.every_minutes.unwrap_or(EVERY_MINUTES))?,
+            grace_hours: validated_grace(new.grace_hours.unwrap_or(GRACE_HOURS))?,
             strict: new.strict.unwrap_or_default(),
             listing: listing::merged(&ListingSettings::default(), listing)?,
             added_at,
@@ -326,11 +327,11 @@ impl Sources {
         }
 
         if let Some(minutes) = change.every_minutes {
-            entry.every_minutes = every(minutes)?;
+            entry.every_minutes = validated_interval(minutes)?;
             entry.next_run_at = entry.next_run_at.min(now.after(entry.every()));
         }
         if let Some(hours) = change.grace_hours {
-            entry.grace_hours = grace(hours)?;
+            entry.grace_hours = validated_grace(hours)?;
         }
         if let Some(paused) = change.paused {
             entry.paused = paused;
@@ -431,14 +432,16 @@ impl Sources {
 
     /// Saves a source to disk, and then updates the state in memory.
     fn save(&self, state: &mut State, entry: SourceEntry) -> Result<Source, SourceFault> {
+        let data_folder = folder_of(&self.inner.folder);
         let write = || SOURCE.write(&self.file(&entry.id), &entry);
         if entry.paused {
-            disk::with_reserve(folder_of(&self.inner.folder), write)
+            // It must be possible to pause a source on a full disk.
+            disk::with_reserve(data_folder, write)?;
         } else {
-            write()
-        }?;
+            write()?;
+        }
         if !entry.is_restored {
-            went_back::release(folder_of(&self.inner.folder), &state_name(&entry.id))?;
+            went_back::release(data_folder, &state_name(&entry.id))?;
         }
         entry.register(&self.inner.shares);
         let view = state.view(&entry);
@@ -467,13 +470,13 @@ impl Sources {
     }
 
     /// Saves that a run is starting, with the time of the retry in case the process dies during it.
-    fn record_start(&self, id: &str, now: Timestamp, chance: u64) -> Result<(), SourceFault> {
+    fn record_start(&self, id: &str, now: Timestamp, jitter: u64) -> Result<(), SourceFault> {
         let postpone = |entry: &mut SourceEntry| {
             entry.unended = entry.unended.saturating_add(1);
             let failures = entry.failures.saturating_add(entry.unended);
             let ended =
                 backoff::RunResult::Failure { failures, is_transient: true, retry_after: None };
-            entry.next_run_at = backoff::next(now, entry.every(), ended, chance);
+            entry.next_run_at = backoff::next(now, entry.every(), ended, jitter);
         };
         self.update(id, postpone).map(drop)
     }
@@ -570,7 +573,7 @@ fn id_of(address: &str) -> String {
     hash.chars().take(8).collect()
 }
 
-fn every(minutes: u32) -> Result<u32, SourceFault> {
+fn validated_interval(minutes: u32) -> Result<u32, SourceFault> {
     let least = *EVERY_MINUTES_RANGE.start();
     let most = *EVERY_MINUTES_RANGE.end();
     if EVERY_MINUTES_RANGE.contains(&minutes) {
@@ -579,7 +582,7 @@ fn every(minutes: u32) -> Result<u32, SourceFault> {
     Err(SourceFault::OutOfRange { name: "every_minutes", found: minutes, least, most })
 }
 
-fn grace(hours: u32) -> Result<u32, SourceFault> {
+fn validated_grace(hours: u32) -> Result<u32, SourceFault> {
     if hours <= GRACE_HOURS_MAX {
         return Ok(hours);
     }

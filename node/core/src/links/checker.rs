@@ -219,7 +219,7 @@ impl LinkChecker {
         match self.links.claim_due(now) {
             Err(wait) => Some(wait),
             Ok((entry, _host)) => {
-                self.visit(entry, now).await;
+                self.check_link(entry, now).await;
                 None
             }
         }
@@ -227,24 +227,26 @@ impl LinkChecker {
 
     /// Lists the links again if they may have changed, and retires the files that none needs.
     async fn list_links(&self, now: Timestamp) -> Result<(), PublishError> {
-        let mut followed = self.followed.lock().await;
+        let mut last_lookup = self.followed.lock().await;
         let index = self.index.clone();
         let position = blocking(move || Ok(index.own_position()?)).await?;
         let (is_on, revision) = self.links.revision();
         let revision = (revision, self.publisher.shares().revision());
-        let is_known = |last: &LastLookup| {
-            let is_soon = now.since(last.at) < LISTED_EVERY;
-            last.revision == revision && (last.position == position || is_soon)
+        let is_up_to_date = |last: &LastLookup| {
+            // After a publication, the links are listed again only at intervals.
+            let is_recent = now.since(last.at) < LISTED_EVERY;
+            last.revision == revision && (last.position == position || is_recent)
         };
-        if followed.as_ref().is_some_and(is_known) {
+        if last_lookup.as_ref().is_some_and(is_up_to_date) {
             return Ok(());
         }
 
-        let wanted =
+        let declared =
             self.publisher.blocking(move |publisher| declared_links(publisher, is_on)).await?;
         let _exclusive = self.applying.write().await;
         let links = self.links.clone();
-        let gone = blocking(move || links.follow(wanted, now).map_err(PublishError::Disk)).await?;
+        let gone =
+            blocking(move || links.follow(declared, now).map_err(PublishError::Disk)).await?;
 
         let obsolete = self.links.obsolete_files(&gone);
         let linked = obsolete.iter().map(|(dataset, file)| (*dataset, file.name.clone()));
@@ -254,12 +256,12 @@ impl LinkChecker {
         let links = self.links.clone();
         blocking(move || links.forget(&gone, &retired).map_err(PublishError::Disk)).await?;
         self.publisher.discard_holds_of_other_links(self.links.file_names()).await?;
-        *followed = Some(LastLookup { at: now, position, revision });
+        *last_lookup = Some(LastLookup { at: now, position, revision });
         Ok(())
     }
 
     /// Checks a link, pauses its host and saves the result.
-    async fn visit(&self, entry: LinkEntry, now: Timestamp) {
+    async fn check_link(&self, entry: LinkEntry, now: Timestamp) {
         let begun = Instant::now();
         let downloaded = Arc::new(AtomicU64::new(0));
         let allowance = self.links.allowance(&entry, now);
@@ -270,7 +272,8 @@ impl LinkChecker {
         let took = begun.elapsed();
         let is_requested = fetched.is_ok();
 
-        let _shared = self.applying.read().await;
+        // The links are not listed again while the result is applied.
+        let _applying = self.applying.read().await;
         let is_current = self.links.is_current(&entry);
         let mut checked = match fetched {
             _ if !is_current => Ok(CheckOutcome::NotNow(self.access.pause)),
@@ -293,8 +296,29 @@ impl LinkChecker {
             }
             Err(LocalFailure { pause, error }) => (CheckOutcome::NotNow(pause), Some(error)),
         };
-        let rest = match &outcome {
-            _ if !is_requested => Duration::ZERO,
+        let host_pause =
+            if is_requested { self.host_pause(&entry, &outcome, took) } else { Duration::ZERO };
+        if !host_pause.is_zero() {
+            self.links.rest(entry.host(), now.after(begun.elapsed() + host_pause));
+        }
+        tracing::debug!(address = entry.wanted.address, seen = ?outcome, "checked a link");
+        if !is_current {
+            return;
+        }
+
+        // One problem covers the thousands of listed links.
+        let subject = if entry.is_listed() { "listed files" } else { &entry.wanted.file_name };
+        let reporter = CHECKING.reporter().about(subject);
+        let saved = self.save_check(entry.id, outcome, downloaded, now).await;
+        reporter.record(match failure {
+            Some(error) => Err(error),
+            None => saved.map_err(|error| error.to_string()),
+        });
+    }
+
+    /// Returns how long a link's host gets no request, after one that took `took`.
+    fn host_pause(&self, entry: &LinkEntry, outcome: &CheckOutcome, took: Duration) -> Duration {
+        match outcome {
             // A pause after each of thousands of tables would delay their successors for weeks. The
             // cache of `robots.txt` limits the requests to the unreachable host instead.
             CheckOutcome::Failed(FetchError::Unreachable { .. })
@@ -307,29 +331,26 @@ impl LinkChecker {
             // A slow host leaves as much time to the others as it took.
             _ if took > SLOW => took,
             _ => self.access.pause,
-        };
-        if !rest.is_zero() {
-            self.links.rest(entry.host(), now.after(begun.elapsed() + rest));
         }
-        tracing::debug!(address = entry.wanted.address, seen = ?outcome, "checked a link");
-        if !is_current {
-            return;
-        }
+    }
 
-        // One problem covers the thousands of listed links.
-        let subject = if entry.is_listed() { "listed files" } else { &entry.wanted.file_name };
-        let reporter = CHECKING.reporter().about(subject);
-        let chance = getrandom::u64().unwrap_or_default();
+    async fn save_check(
+        &self,
+        link_id: String,
+        outcome: CheckOutcome,
+        downloaded: Arc<AtomicU64>,
+        now: Timestamp,
+    ) -> Result<(), PublishError> {
+        let jitter = getrandom::u64().unwrap_or_default();
         let links = self.links.clone();
-        let noted = blocking(move || {
-            let noted = links.update(&entry.id, |entry| {
+        blocking(move || {
+            let saved = links.update(&link_id, |entry| {
                 entry.count_traffic(downloaded.load(Ordering::Relaxed), now);
-                entry.record_check(outcome, now, chance);
+                entry.record_check(outcome, now, jitter);
             });
-            noted.map_err(PublishError::Disk)
-        });
-        let saved = noted.await.map_err(|error| error.to_string());
-        reporter.record(failure.map_or(saved, Err));
+            saved.map_err(PublishError::Disk)
+        })
+        .await
     }
 
     /// Returns the outcome for a link that is not requested at all.
@@ -399,31 +420,43 @@ impl LinkChecker {
                         .await;
                 shared.or_else(|error| not_shared(error, validators)).map_err(LocalFailure::new)?
             }
-            Ok(Err(FetchError::TooLong { .. })) => {
-                let file_bytes = allowance.file_bytes.min(SHARED_FILE_BYTES_MAX);
-                if allowance.traffic_bytes < file_bytes.min(allowance.disk_bytes) {
-                    return Ok(CheckOutcome::NotNow(self.access.pause));
-                }
-                let state = if allowance.disk_bytes < file_bytes {
-                    LinkState::NoRoom
-                } else {
-                    LinkState::TooLarge
-                };
-                CheckOutcome::Other(state, None, Validators::default())
-            }
-            Ok(Err(error)) if fetch_cause(&error) == Some(FetchCause::NotSaved) => {
-                return Err(LocalFailure::new(error));
-            }
-            Ok(Err(error @ FetchError::Refused { .. })) => CheckOutcome::Refused(error),
-            Ok(Err(FetchError::Status { status: 429, retry_after, .. })) => {
-                CheckOutcome::NotNow(retry_after.map_or(UNREACHABLE_PAUSE, Duration::from_secs))
-            }
-            Ok(Err(error)) if fetch_cause(&error) == Some(FetchCause::ProxyDown) => {
-                return Err(LocalFailure { pause: UNREACHABLE_PAUSE, error: error.to_string() });
-            }
-            Ok(Err(error)) => CheckOutcome::Failed(error),
+            Ok(Err(error)) => self.outcome_of_error(error, allowance)?,
             Err(error) => return Err(LocalFailure::new(error)),
         })
+    }
+
+    /// Returns the outcome of a failed request, unless the fault is this node's.
+    fn outcome_of_error(
+        &self,
+        error: FetchError,
+        allowance: Allowance,
+    ) -> Result<CheckOutcome, LocalFailure> {
+        let cause = fetch_cause(&error);
+        match error {
+            FetchError::TooLong { .. } => Ok(self.outcome_of_large_file(allowance)),
+            _ if cause == Some(FetchCause::NotSaved) => Err(LocalFailure::new(error)),
+            FetchError::Refused { .. } => Ok(CheckOutcome::Refused(error)),
+            FetchError::Status { status: 429, retry_after, .. } => {
+                Ok(CheckOutcome::NotNow(retry_after.map_or(UNREACHABLE_PAUSE, Duration::from_secs)))
+            }
+            _ if cause == Some(FetchCause::ProxyDown) => {
+                Err(LocalFailure { pause: UNREACHABLE_PAUSE, error: error.to_string() })
+            }
+            _ => Ok(CheckOutcome::Failed(error)),
+        }
+    }
+
+    /// Returns the outcome for a file that exceeds its allowance. The tightest limit decides it.
+    fn outcome_of_large_file(&self, allowance: Allowance) -> CheckOutcome {
+        let file_bytes = allowance.file_bytes.min(SHARED_FILE_BYTES_MAX);
+        let is_out_of_traffic = allowance.traffic_bytes < file_bytes.min(allowance.disk_bytes);
+        if is_out_of_traffic {
+            return CheckOutcome::NotNow(self.access.pause);
+        }
+
+        let state =
+            if allowance.disk_bytes < file_bytes { LinkState::NoRoom } else { LinkState::TooLarge };
+        CheckOutcome::Other(state, None, Validators::default())
     }
 
     /// Fetches a link, with a conditional request if possible. The outer error is a local failure.
@@ -437,51 +470,53 @@ impl LinkChecker {
         let Allowance { disk_bytes, traffic_bytes, file_bytes } = allowance;
         let bytes_max = SHARED_FILE_BYTES_MAX.min(disk_bytes).min(traffic_bytes).min(file_bytes);
         let files = self.publisher.files().clone();
-        let own = self.publisher.linked_file(entry.wanted.dataset, &entry.wanted.file_name, None);
-        let delivered = own.await.map_err(std::io::Error::other)?.delivered;
+        let linked_file =
+            self.publisher.linked_file(entry.wanted.dataset, &entry.wanted.file_name, None);
+        let delivered = linked_file.await.map_err(std::io::Error::other)?.delivered;
 
         let is_table = entry.wanted.leads_to == LeadsTo::Table;
-        let known_for = if is_table { TABLE_CACHED_FOR } else { FILE_CACHED_FOR };
+        let validators_age_max = if is_table { TABLE_CACHED_FOR } else { FILE_CACHED_FOR };
         // A page may be unchanged although its table has grown.
         let known = if is_paged(&entry.wanted.address) {
             None
         } else {
-            entry.known(now, known_for).cloned()
+            entry.known(now, validators_age_max).cloned()
         };
 
-        let address = entry.wanted.address.clone();
-        let LinkAccess { networks, limits, pause, contact } = &*self.access;
-        let networks = networks.clone();
-        let stop = self.stop.clone();
-        let contact = contact.as_deref();
-        let deadline = Instant::now() + limits.document;
-        let web = Web::new(&address, networks, *limits, deadline, stop, contact);
-        let web = web.with_outbound(&self.outbound).for_link(self.robots_at(now));
-
-        let entry = entry.clone();
-        let links = self.links.clone();
-        let pause = *pause;
-        let counter = Arc::clone(&downloaded);
         let visit = LinkRequest {
-            web,
-            address,
+            web: self.client_for(&entry.wanted.address, now),
+            address: entry.wanted.address.clone(),
             known,
             bytes_max,
-            pause,
+            pause: self.access.pause,
             files,
-            entry,
+            entry: entry.clone(),
             delivered,
-            links,
+            links: self.links.clone(),
             now,
-            downloaded,
+            downloaded: Arc::clone(&downloaded),
         };
 
         let content = visit.fetch(self.publisher.readers()).await;
         // A table that is joined from the pages of an API counts with its own size.
         if let Ok(Ok(LinkContent::File(file))) = &content {
-            counter.fetch_max(file.received.bytes, Ordering::Relaxed);
+            downloaded.fetch_max(file.received.bytes, Ordering::Relaxed);
         }
         content
+    }
+
+    fn client_for(&self, address: &str, now: Timestamp) -> Web {
+        let LinkAccess { networks, limits, contact, .. } = &*self.access;
+        let deadline = Instant::now() + limits.document;
+        let web = Web::new(
+            address,
+            networks.clone(),
+            *limits,
+            deadline,
+            self.stop.clone(),
+            contact.as_deref(),
+        );
+        web.with_outbound(&self.outbound).for_link(self.robots_at(now))
     }
 
     fn robots_at(&self, now: Timestamp) -> Robots {

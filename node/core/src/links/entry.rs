@@ -330,14 +330,13 @@ impl LinkEntry {
         self.state == LinkState::Sensitive
     }
 
-    /// Records the outcome of a check, and schedules the next one. `chance` is a random number for
-    /// the jitter.
-    pub(crate) fn record_check(&mut self, outcome: CheckOutcome, now: Timestamp, chance: u64) {
+    /// Records the outcome of a check, and schedules the next one. `jitter` is a random number.
+    pub(crate) fn record_check(&mut self, outcome: CheckOutcome, now: Timestamp, jitter: u64) {
         let is_not_stored = matches!(outcome, CheckOutcome::NotStored);
-        let is_repeated = core::mem::replace(&mut self.was_not_stored, is_not_stored);
+        let was_not_stored_before = core::mem::replace(&mut self.was_not_stored, is_not_stored);
         if is_not_stored {
             // The checker waits while the disk is full, so a second failure has another cause.
-            self.next_at = if is_repeated { now.after(LATER) } else { now };
+            self.next_at = if was_not_stored_before { now.after(LATER) } else { now };
             return;
         }
         if let CheckOutcome::NotNow(wait) = outcome {
@@ -353,8 +352,8 @@ impl LinkEntry {
             self.failing_since.get_or_insert(now);
             self.error = Some(error);
             let retry_after = retry_after.map(Duration::from_secs);
-            let ended = RunResult::Failure { failures: self.failures, is_transient, retry_after };
-            self.next_at = backoff::next(now, EVERY, ended, chance);
+            let result = RunResult::Failure { failures: self.failures, is_transient, retry_after };
+            self.next_at = backoff::next(now, EVERY, result, jitter);
             return;
         }
 
@@ -364,7 +363,7 @@ impl LinkEntry {
         self.failures = 0;
         self.failing_since = None;
         self.error = None;
-        self.next_at = now.after(EVERY + Duration::from_millis(chance % SPREAD_MILLIS));
+        self.next_at = now.after(EVERY + Duration::from_millis(jitter % SPREAD_MILLIS));
         self.record_result(outcome, now);
     }
 

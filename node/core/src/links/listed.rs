@@ -90,7 +90,8 @@ pub(super) fn has_open_licence(resource: &Resource, distribution: &Distribution)
         if distribution.license.is_empty() { &resource.license } else { &distribution.license };
     stated.iter().any(|raw| {
         let permission = Permission::of(&vocabulary::licence(raw).key);
-        permission.is_some_and(|it| it.is_open() || it == Permission::SameLicence)
+        permission
+            .is_some_and(|permission| permission.is_open() || permission == Permission::SameLicence)
     })
 }
 
@@ -159,19 +160,21 @@ impl State {
 impl ListingBudget {
     /// Returns what a listed link may download. Its present copy would be replaced, and so takes no room.
     pub(super) fn allowance(self, usage: Usage, entry: &LinkEntry) -> Allowance {
-        let is_first =
+        let follows_specification =
             entry.wanted.listed.is_some_and(|link| link.priority == Priority::FollowsSpecification);
+        // A part of each budget is reserved for files that follow a specification.
+        let usable = |budget: u64| {
+            if follows_specification { budget } else { budget / 100 * ORDINARY_PERCENT }
+        };
+
         // A file that is already copied may stay, also if others have since used the reserve.
-        let share = |budget: u64| if is_first { budget } else { budget / 100 * ORDINARY_PERCENT };
-        let disk_budget = if entry.has_file() { self.disk_bytes } else { share(self.disk_bytes) };
+        let disk_budget = if entry.has_file() { self.disk_bytes } else { usable(self.disk_bytes) };
+        let daily_budget = usable(self.daily_bytes);
+        let file_bytes_max = if follows_specification { u64::MAX } else { ORDINARY_FILE_BYTES_MAX };
         Allowance {
             disk_bytes: disk_budget.saturating_sub(usage.disk_bytes).saturating_add(entry.bytes),
-            traffic_bytes: share(self.daily_bytes).saturating_sub(usage.daily_bytes),
-            file_bytes: share(self.daily_bytes).min(if is_first {
-                u64::MAX
-            } else {
-                ORDINARY_FILE_BYTES_MAX
-            }),
+            traffic_bytes: daily_budget.saturating_sub(usage.daily_bytes),
+            file_bytes: daily_budget.min(file_bytes_max),
         }
     }
 }
@@ -211,14 +214,15 @@ impl Links {
         let listed = state.entries.values().filter(|entry| entry.is_listed());
         for entry in listed.filter(|entry| entry.wanted.leads_to != LeadsTo::Service) {
             files.links += 1;
-            *match entry.state {
+            let counter = match entry.state {
                 _ if entry.wanted.held.is_some() => &mut files.not_open,
                 _ if entry.has_file() => &mut files.copied,
                 _ if entry.is_failing() => &mut files.broken,
                 LinkState::New | LinkState::Shared => &mut files.waiting,
                 LinkState::NoRoom => &mut files.no_room,
                 _ => &mut files.not_copied,
-            } += 1;
+            };
+            *counter += 1;
         }
         files
     }

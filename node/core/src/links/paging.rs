@@ -5,14 +5,16 @@ use dela_tables::collect::{Api, FileFormat, PageParameter};
 /// Returns whether a response from this URL may be only the first page of a table.
 pub(crate) fn is_paged(address: &str) -> bool {
     let address = address.split('#').next().unwrap_or_default().to_lowercase();
-    let place = address.split('?').next().unwrap_or_default();
-    let path: Vec<&str> = place.split('/').skip(3).filter(|part| !part.is_empty()).collect();
-    let last = path.last().and_then(|last| last.split('.').next()).unwrap_or_default();
+    let without_query = address.split('?').next().unwrap_or_default();
+    let path: Vec<&str> =
+        without_query.split('/').skip(3).filter(|part| !part.is_empty()).collect();
+    let last_segment =
+        path.last().and_then(|last_segment| last_segment.split('.').next()).unwrap_or_default();
 
-    let is_ogc_features = last == "items" && path.contains(&"collections");
+    let is_ogc_features = last_segment == "items" && path.contains(&"collections");
     let is_rowstore =
-        last != "export" && path.windows(2).any(|pair| pair == ["rowstore", "dataset"]);
-    let is_ckan_datastore = last.starts_with("datastore_search");
+        last_segment != "export" && path.windows(2).any(|pair| pair == ["rowstore", "dataset"]);
+    let is_ckan_datastore = last_segment.starts_with("datastore_search");
     is_ogc_features || is_rowstore || is_ckan_datastore || PageParameter::is_in(&address)
 }
 

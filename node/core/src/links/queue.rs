@@ -7,7 +7,7 @@ use std::time::Duration;
 use dela_protocol::time::Timestamp;
 
 use super::entry::LinkEntry;
-use super::listed::Priority;
+use super::listed::{Priority, Usage};
 use super::{EVERY, Links, State};
 use crate::fetch::backoff;
 
@@ -45,39 +45,49 @@ impl LinkEntry {
 }
 
 impl State {
-    fn due(&mut self, now: Timestamp) -> Result<&LinkEntry, Duration> {
+    /// Returns the most urgent link that is due, or else the time until one is.
+    fn next_due(&mut self, now: Timestamp) -> Result<&LinkEntry, Duration> {
         self.resting.retain(|_, until| *until > now);
         let usage = self.listed_usage(now);
         let fetches_own = self.fetches_own();
 
-        let mut next: Option<(Timestamp, &LinkEntry)> = None;
+        let mut best: Option<(Timestamp, &LinkEntry)> = None;
         for entry in self.entries.values().filter(|entry| entry.is_fetched(fetches_own)) {
-            let mut at =
-                if backoff::is_due(now, entry.next_at, EVERY) { now } else { entry.next_at };
-            let is_ahead = |at| {
-                next.is_none_or(|(first, other)| (at, entry.urgency()) < (first, other.urgency()))
+            let beats_best = |ready_at| {
+                best.is_none_or(|(best_at, best)| {
+                    (ready_at, entry.urgency()) < (best_at, best.urgency())
+                })
             };
+            let due_at =
+                if backoff::is_due(now, entry.next_at, EVERY) { now } else { entry.next_at };
             // Looking a host up takes most of the time, so it is done only for a link that could win.
-            if !is_ahead(at) || self.busy.contains(entry.host()) {
+            if !beats_best(due_at) || self.busy.contains(entry.host()) {
                 continue;
             }
 
-            at = self.resting.get(entry.host()).map_or(at, |until| at.max(*until));
-            let waits_for_traffic = entry.is_listed()
-                && !entry.has_file()
-                && self.budget.allowance(usage, entry).traffic_bytes == 0;
-            if waits_for_traffic {
-                at = at.max(now.after(TRAFFIC_WAIT));
-            }
-            if is_ahead(at) {
-                next = Some((at, entry));
+            let ready_at = due_at.max(self.blocked_until(entry, usage, now));
+            if beats_best(ready_at) {
+                best = Some((ready_at, entry));
             }
         }
 
-        match next {
-            Some((at, entry)) if at <= now => Ok(entry),
-            Some((at, _)) => Err(at.since(now)),
+        match best {
+            Some((ready_at, entry)) if ready_at <= now => Ok(entry),
+            Some((ready_at, _)) => Err(ready_at.since(now)),
             None => Err(EVERY),
+        }
+    }
+
+    /// Returns until when a link waits for its host's pause or for the day's traffic, or else `now`.
+    fn blocked_until(&self, entry: &LinkEntry, usage: Usage, now: Timestamp) -> Timestamp {
+        let host_rests_until = self.resting.get(entry.host()).copied().unwrap_or(now);
+        let waits_for_traffic = entry.is_listed()
+            && !entry.has_file()
+            && self.budget.allowance(usage, entry).traffic_bytes == 0;
+        if waits_for_traffic {
+            host_rests_until.max(now.after(TRAFFIC_WAIT))
+        } else {
+            host_rests_until
         }
     }
 }
@@ -86,7 +96,7 @@ impl Links {
     /// Returns the next link to check and reserves its host, or else returns the time until one is due.
     pub(crate) fn claim_due(&self, now: Timestamp) -> Result<(LinkEntry, HostClaim), Duration> {
         let mut state = self.state();
-        let entry = state.due(now)?.clone();
+        let entry = state.next_due(now)?.clone();
         let host = entry.host().to_owned();
         state.busy.insert(host.clone());
         // Another host may have a link that is due.

@@ -27,39 +27,67 @@ const KEYS: [fn(&DeclaredLink) -> &str; 5] = [
 
 /// Gives the files of `gone` links to the `new` links of the same datasets.
 pub(super) fn hand_over(gone: &[LinkEntry], new: &mut [LinkEntry]) {
-    let mut left: Vec<&LinkEntry> = gone.iter().filter(|entry| entry.file().is_some()).collect();
-
-    // Each round pairs the remaining links by one key. The last accepts ambiguous pairs, whose
-    // files then do not continue their history.
-    let rounds = KEYS.map(|key| (key, true)).into_iter().chain([(KEYS[4], false)]);
-    for (key, must_be_unique) in rounds {
-        let mut groups: BTreeMap<_, (Vec<&LinkEntry>, Vec<&mut LinkEntry>)> = BTreeMap::new();
-        let group = |entry: &LinkEntry| (entry.wanted.dataset, key(&entry.wanted).to_owned());
-        for entry in left.drain(..) {
-            let (predecessors, _) = groups.entry(group(entry)).or_default();
-            predecessors.push(entry);
-        }
-
-        let is_free = |entry: &LinkEntry| {
-            entry.is_checked() && !entry.wanted.is_beside_mark && entry.former.is_none()
-        };
-        for entry in new.iter_mut().filter(|entry| is_free(entry)) {
-            let (_, successors) = groups.entry(group(entry)).or_default();
-            successors.push(entry);
-        }
-
-        for (mut old, successors) in groups.into_values() {
-            if !must_be_unique || (old.len(), successors.len()) == (1, 1) {
-                for successor in successors {
-                    let Some(old) = old.pop() else { break };
-                    successor.bytes = old.bytes;
-                    successor.former = old.file().map(|file| FormerFile {
-                        continues: file.continues && must_be_unique,
-                        ..file
-                    });
-                }
-            }
-            left.append(&mut old);
-        }
+    let mut unpaired: Vec<&LinkEntry> =
+        gone.iter().filter(|entry| entry.file().is_some()).collect();
+    for key in KEYS {
+        unpaired = pair_by(key, Pairing::OneToOne, unpaired, new);
     }
+    // The rest are paired in any order, and their files do not continue their history.
+    pair_by(|_| "", Pairing::Any, unpaired, new);
+}
+
+/// Which links are paired among those of a dataset that have the same key.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Pairing {
+    OneToOne,
+    Any,
+}
+
+/// The links of one dataset that have the same key.
+#[derive(Default)]
+struct Group<'g, 'n> {
+    gone: Vec<&'g LinkEntry>,
+    new: Vec<&'n mut LinkEntry>,
+}
+
+/// Pairs the links that have the same dataset and key. Returns the `gone` links that get no successor.
+fn pair_by<'g>(
+    key: fn(&DeclaredLink) -> &str,
+    pairing: Pairing,
+    gone: Vec<&'g LinkEntry>,
+    new: &mut [LinkEntry],
+) -> Vec<&'g LinkEntry> {
+    let group_key = |entry: &LinkEntry| (entry.wanted.dataset, key(&entry.wanted).to_owned());
+    let mut groups: BTreeMap<_, Group<'_, '_>> = BTreeMap::new();
+    for entry in gone {
+        groups.entry(group_key(entry)).or_default().gone.push(entry);
+    }
+    for entry in new.iter_mut().filter(|entry| can_take_file(entry)) {
+        groups.entry(group_key(entry)).or_default().new.push(entry);
+    }
+
+    let mut unpaired = Vec::new();
+    for mut group in groups.into_values() {
+        let is_one_to_one = group.gone.len() == 1 && group.new.len() == 1;
+        if is_one_to_one || pairing == Pairing::Any {
+            for successor in group.new {
+                let Some(predecessor) = group.gone.pop() else { break };
+                pass_file(predecessor, successor, pairing);
+            }
+        }
+        unpaired.append(&mut group.gone);
+    }
+    unpaired
+}
+
+fn can_take_file(entry: &LinkEntry) -> bool {
+    entry.is_checked() && !entry.wanted.is_beside_mark && entry.former.is_none()
+}
+
+fn pass_file(predecessor: &LinkEntry, successor: &mut LinkEntry, pairing: Pairing) {
+    successor.bytes = predecessor.bytes;
+    successor.former = predecessor.file().map(|file| FormerFile {
+        continues: file.continues && pairing == Pairing::OneToOne,
+        ..file
+    });
 }

@@ -35,9 +35,11 @@ impl Meaning {
 
     /// Remembers the IRI and the number of a publisher that `name` means.
     pub(super) fn learn(&mut self, name: &str, publisher: &ListedPublisher) {
-        let top = publisher.top().1.is_named(name).then(|| publisher.top_origin().publisher);
-        for party in top.into_iter().chain([publisher.origin.publisher.clone()]) {
-            if (party.iri.is_some() || party.number.is_some()) && !self.parties.contains(&party) {
+        let (_, parent) = publisher.top();
+        let parent_party = parent.is_named(name).then(|| publisher.top_origin().publisher);
+        for party in parent_party.into_iter().chain([publisher.origin.publisher.clone()]) {
+            let has_identifier = party.iri.is_some() || party.number.is_some();
+            if has_identifier && !self.parties.contains(&party) {
                 self.parties.push(party);
             }
         }
@@ -46,18 +48,21 @@ impl Meaning {
 
     /// Returns whether it is an organisation with a publisher's IRI or number.
     fn is_organisation(&self, publisher: &ListedPublisher) -> bool {
-        let is_same = |known: &Party, party: &Party| {
-            let shares_iri = known.iri.is_some() && known.iri == party.iri;
-            let shares_number = known.number.is_some() && known.number == party.number;
-            let is_whole = !Organisation::of_party(known).is_department;
-            // Two municipalities may share an IRI, and a department has its municipality's number.
-            (shares_iri || shares_number && is_whole)
-                && Organisation::of_party(known).is(&Organisation::of_party(party))
-        };
+        if self.dataset.is_some() {
+            return false;
+        }
         let parties = [publisher.origin.publisher.clone(), publisher.top_origin().publisher];
-        self.dataset.is_none()
-            && self.parties.iter().any(|known| parties.iter().any(|party| is_same(known, party)))
+        self.parties.iter().any(|known| parties.iter().any(|party| is_same_party(known, party)))
     }
+}
+
+fn is_same_party(known: &Party, party: &Party) -> bool {
+    let shares_iri = known.iri.is_some() && known.iri == party.iri;
+    let shares_number = known.number.is_some() && known.number == party.number;
+    let organisation = Organisation::of_party(known);
+    // Two municipalities may share an IRI, and a department has its municipality's number.
+    let shares_identifier = shares_iri || (shares_number && !organisation.is_department);
+    shares_identifier && organisation.is(&Organisation::of_party(party))
 }
 
 /// The result of a source's names.
@@ -72,43 +77,56 @@ pub(super) struct Choice {
     pub(super) meanings: Meanings,
 }
 
+/// The setting that a name is in.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum NameList {
+    Wanted,
+    Excluded,
+}
+
 impl Selector<'_> {
     pub(super) fn choose(&self, harvest: &Harvest<'_>) -> Choice {
-        let publishers = harvest.found.publishers();
-        let is_selected = vec![self.settings.publishers.is_none(); publishers.len()];
+        // Without a list of wanted publishers, all are wanted.
+        let selects_all = self.settings.publishers.is_none();
+        let is_selected = vec![selects_all; harvest.catalogue_publishers.publishers().len()];
         let mut choice = Choice { is_selected, ..Choice::default() };
 
-        let lists =
-            [(&self.settings.publishers, true), (&self.settings.excluded_publishers, false)];
-        for (names, is_wanted) in lists {
-            for name in names.iter().flatten() {
-                let mut meaning = self.meanings.get(name).cloned().unwrap_or_default();
-                let datasets = if is_wanted {
-                    Vec::new()
-                } else {
-                    self.datasets_meant(harvest, name, &meaning)
-                };
-                let mut is_matched = !datasets.is_empty();
-                for position in datasets {
-                    choice.excluded.insert(position);
-                    meaning =
-                        Meaning::of_dataset(harvest.keys(position), harvest.publisher(position));
-                }
-
-                for (publisher, is_selected) in publishers.iter().zip(&mut choice.is_selected) {
-                    if publisher.is_named(name) || meaning.is_organisation(publisher) {
-                        *is_selected = is_wanted;
-                        is_matched = true;
-                        meaning.learn(name, publisher);
-                    }
-                }
-                if !is_matched {
-                    choice.unmatched.push(name.clone());
-                }
-                choice.meanings.insert(name.clone(), meaning);
-            }
+        for name in self.settings.publishers.iter().flatten() {
+            self.apply_name(harvest, name, NameList::Wanted, &mut choice);
+        }
+        for name in self.settings.excluded_publishers.iter().flatten() {
+            self.apply_name(harvest, name, NameList::Excluded, &mut choice);
         }
         choice
+    }
+
+    /// Selects or excludes whatever one name means, and remembers that meaning.
+    fn apply_name(&self, harvest: &Harvest<'_>, name: &str, list: NameList, choice: &mut Choice) {
+        let mut meaning = self.meanings.get(name).cloned().unwrap_or_default();
+        let mut is_matched = false;
+
+        // Only an excluded name can mean a single dataset.
+        if list == NameList::Excluded {
+            for position in self.datasets_meant(harvest, name, &meaning) {
+                choice.excluded.insert(position);
+                is_matched = true;
+                meaning = Meaning::of_dataset(harvest.keys(position), harvest.publisher(position));
+            }
+        }
+        for (publisher, is_selected) in
+            harvest.catalogue_publishers.publishers().iter().zip(&mut choice.is_selected)
+        {
+            if publisher.is_named(name) || meaning.is_organisation(publisher) {
+                *is_selected = list == NameList::Wanted;
+                is_matched = true;
+                meaning.learn(name, publisher);
+            }
+        }
+
+        if !is_matched {
+            choice.unmatched.push(name.to_owned());
+        }
+        choice.meanings.insert(name.to_owned(), meaning);
     }
 
     /// Returns the dataset that has a name as its IRI, and any new entry that is the same dataset.
@@ -119,14 +137,19 @@ impl Selector<'_> {
         };
 
         let owner = Organisation::of_party(owner);
-        let others = harvest.datasets().filter(|position| {
-            Some(*position) != by_iri && harvest.publisher(*position).top().1.is(&owner)
-        });
-        let others: Vec<_> = others.map(|position| (position, harvest.keys(position))).collect();
+        let has_same_owner = |position: usize| {
+            let (_, organisation) = harvest.publisher(position).top();
+            organisation.is(&owner)
+        };
+        let candidates = harvest
+            .datasets()
+            .filter(|position| Some(*position) != by_iri && has_same_owner(*position));
+        let candidates: Vec<_> =
+            candidates.map(|position| (position, harvest.keys(position))).collect();
 
         // A dataset that is listed already may be the double that staff chose to keep.
         let is_new = |position: &usize| self.held.kind(&harvest.ids[*position]).is_none();
-        let moved = successors(&[(0, keys)], &others).into_values().filter(is_new);
-        moved.chain(by_iri).collect()
+        let under_new_iri = successors(&[(0, keys)], &candidates).into_values().filter(is_new);
+        under_new_iri.chain(by_iri).collect()
     }
 }

@@ -12,7 +12,7 @@ use dela_protocol::record::RecordKind;
 use super::listing::{Harvest, Selector};
 use crate::publish::PublishError;
 use crate::query::listings::Marks;
-use crate::query::listings::identity::{Likeness, pairs, successors};
+use crate::query::listings::identity::{DatasetKeys, Likeness, pairs, successors};
 
 /// The datasets of one organisation.
 #[derive(Default)]
@@ -34,6 +34,14 @@ pub(super) struct Doubles {
     pub(super) moved: BTreeMap<EntityId, EntityId>,
 }
 
+/// A dataset that may repeat another.
+struct Candidate {
+    id: EntityId,
+    /// Its position in the harvest, unless only another source lists it.
+    position: Option<usize>,
+    keys: DatasetKeys,
+}
+
 impl Selector<'_> {
     /// `wanted` has the positions of the datasets that would otherwise be published. Reads the disk.
     pub(super) fn find_doubles(
@@ -44,14 +52,14 @@ impl Selector<'_> {
         attachments: &BTreeMap<EntityId, Attachment>,
     ) -> Result<Doubles, PublishError> {
         let mut doubles = Doubles::default();
-        for mut holdings in self.holdings(harvest, wanted, marks) {
-            if self.settings.listed == Some(true) {
-                let repeated = self.repeated(harvest, &holdings, marks, attachments)?;
+        for mut holdings in self.holdings_by_organisation(harvest, wanted, marks) {
+            if self.is_listed() {
+                let repeated = self.find_repeated(harvest, &holdings, marks, attachments)?;
                 holdings.harvested.retain(|position| !repeated.contains(position));
                 doubles.repeated.extend(repeated);
             }
             if !holdings.missing.is_empty() {
-                doubles.moved.extend(self.moved(harvest, &holdings)?);
+                doubles.moved.extend(self.find_successors(harvest, &holdings)?);
             }
         }
         Ok(doubles)
@@ -65,40 +73,51 @@ impl Selector<'_> {
         marks: &Marks,
     ) -> Result<BTreeMap<EntityId, EntityId>, PublishError> {
         let mut moved = BTreeMap::new();
-        for holdings in self.holdings(harvest, positions, marks) {
+        for holdings in self.holdings_by_organisation(harvest, positions, marks) {
             if !holdings.missing.is_empty() {
-                moved.extend(self.moved(harvest, &holdings)?);
+                moved.extend(self.find_successors(harvest, &holdings)?);
             }
         }
         Ok(moved)
     }
 
     /// Divides the datasets by organisation. The agency's own are one group.
-    fn holdings(&self, harvest: &Harvest<'_>, wanted: &[usize], marks: &Marks) -> Vec<Holdings> {
-        let publishers = harvest.found.publishers();
-        let tops: Vec<_> =
-            publishers.iter().chain(&marks.publishers).map(|publisher| publisher.top().1).collect();
-        let groups = Organisation::group(&tops);
-        let origins = marks.publishers.iter().map(|publisher| &publisher.origin);
-        let group_of_origin: BTreeMap<_, _> = origins.zip(&groups[publishers.len()..]).collect();
-        let group_of = |id: &EntityId| Some(**group_of_origin.get(&marks.publisher(id)?.origin)?);
+    fn holdings_by_organisation(
+        &self,
+        harvest: &Harvest<'_>,
+        wanted: &[usize],
+        marks: &Marks,
+    ) -> Vec<Holdings> {
+        // The harvested publishers and the marked ones are grouped together, in that order.
+        let harvested = harvest.catalogue_publishers.publishers();
+        let organisations: Vec<_> =
+            harvested.iter().chain(&marks.publishers).map(|publisher| publisher.top().1).collect();
+        let groups = Organisation::group(&organisations);
+        let (harvested_groups, marked_groups) = groups.split_at(harvested.len());
 
+        let marked_origins = marks.publishers.iter().map(|publisher| &publisher.origin);
+        let group_by_origin: BTreeMap<_, _> =
+            marked_origins.zip(marked_groups.iter().copied()).collect();
+        let group_of = |id: &EntityId| group_by_origin.get(&marks.publisher(id)?.origin).copied();
+
+        // The agency's own datasets have no group.
         let mut by_group: BTreeMap<Option<usize>, Holdings> = BTreeMap::new();
         for position in wanted {
-            let is_listed = self.settings.listed == Some(true);
-            let group = is_listed.then(|| groups[harvest.found.of(*position)]);
+            let group = self
+                .is_listed()
+                .then(|| harvested_groups[harvest.catalogue_publishers.index_of(*position)]);
             by_group.entry(group).or_default().harvested.push(*position);
         }
 
         let present: BTreeSet<&EntityId> = harvest.ids.iter().chain(self.unread).collect();
-        let is_absent = |id: &&EntityId| {
+        let is_absent = |id: &EntityId| {
             !present.contains(id) && self.held.kind(id) == Some(RecordKind::Dataset)
         };
-        for id in self.share.iter().filter(is_absent) {
+        for id in self.share.iter().filter(|id| is_absent(id)) {
             by_group.entry(group_of(id)).or_default().missing.push(*id);
         }
-        for (mark, _) in marks.entries().filter(|(mark, _)| !self.share.contains(&mark.entry)) {
-            if is_absent(&&mark.entry) {
+        for (mark, _) in marks.entries() {
+            if !self.share.contains(&mark.entry) && is_absent(&mark.entry) {
                 by_group.entry(group_of(&mark.entry)).or_default().elsewhere.push(mark.entry);
             }
         }
@@ -106,7 +125,7 @@ impl Selector<'_> {
     }
 
     /// Returns the entries that repeat another. Files do not count, because one that is left out has none.
-    fn repeated(
+    fn find_repeated(
         &self,
         harvest: &Harvest<'_>,
         holdings: &Holdings,
@@ -115,11 +134,17 @@ impl Selector<'_> {
     ) -> Result<BTreeSet<usize>, PublishError> {
         let index = self.publisher.index();
         let elsewhere = index.dataset_keys(&index.own(), holdings.elsewhere.iter().copied())?;
-        let mut candidates: Vec<_> =
-            elsewhere.into_iter().map(|(id, keys)| (None, id, keys.with_files(&[]))).collect();
-        candidates.extend(
-            holdings.harvested.iter().map(|at| (Some(*at), harvest.ids[*at], harvest.keys(*at))),
-        );
+        let mut candidates = Vec::new();
+        for (id, keys) in elsewhere {
+            candidates.push(Candidate { id, position: None, keys: keys.with_files(&[]) });
+        }
+        for &position in &holdings.harvested {
+            candidates.push(Candidate {
+                id: harvest.ids[position],
+                position: Some(position),
+                keys: harvest.keys(position),
+            });
+        }
 
         // Of two doubles, the one that ranks lower stays: first one that is already listed, then
         // one with an attachment, and then the one that was listed earlier.
@@ -127,19 +152,22 @@ impl Selector<'_> {
             let listed_at = marks.mark(&id).map(|mark| mark.listed_at);
             (listed_at.is_none(), !attachments.contains_key(&id), listed_at, id)
         };
-        let sides: Vec<_> =
-            candidates.iter().map(|(position, _, keys)| (position.is_some(), keys)).collect();
-        let same = pairs(&sides).into_iter().filter(|pair| pair.likeness == Likeness::Same);
-        let later = same.filter_map(|pair| {
-            let both = [&candidates[pair.first], &candidates[pair.second]];
-            let (position, ..) = both.into_iter().max_by_key(|(_, id, _)| rank(*id))?;
-            *position
-        });
-        Ok(later.collect())
+
+        let sides: Vec<_> = candidates
+            .iter()
+            .map(|candidate| (candidate.position.is_some(), &candidate.keys))
+            .collect();
+        let mut repeated = BTreeSet::new();
+        for pair in pairs(&sides).into_iter().filter(|pair| pair.likeness == Likeness::Same) {
+            let (first, second) = (&candidates[pair.first], &candidates[pair.second]);
+            let left_out = if rank(first.id) > rank(second.id) { first } else { second };
+            repeated.extend(left_out.position);
+        }
+        Ok(repeated)
     }
 
     /// Maps the id of each missing dataset to that of the harvested dataset which succeeds it.
-    fn moved(
+    fn find_successors(
         &self,
         harvest: &Harvest<'_>,
         holdings: &Holdings,

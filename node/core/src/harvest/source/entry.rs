@@ -135,9 +135,9 @@ impl SourceEntry {
     /// Returns the validators for a conditional request, unless they have expired or missing
     /// entries need another full harvest.
     pub(super) fn known(&self, now: Timestamp) -> Option<&Validators> {
-        let (validators, at) = self.validators.as_ref()?;
-        let counts = now >= *at && now.since(*at) < FULL_HARVEST_EVERY;
-        (counts && self.memory.missing.is_empty()).then_some(validators)
+        let (validators, received_at) = self.validators.as_ref()?;
+        let is_fresh = now >= *received_at && now.since(*received_at) < FULL_HARVEST_EVERY;
+        (is_fresh && self.memory.missing.is_empty()).then_some(validators)
     }
 
     /// Adds a run to the history.

@@ -47,42 +47,43 @@ pub(super) fn merged(
     new.listed = change.listed.or(old.listed);
     new.copy_files = change.copy_files.or(old.copy_files);
 
-    for (name, list, given) in [
-        ("the number of publishers", &mut new.publishers, &change.publishers),
-        (
-            "the number of excluded publishers",
-            &mut new.excluded_publishers,
-            &change.excluded_publishers,
-        ),
-    ] {
-        let Some(given) = given else { continue };
-        let names: BTreeSet<String> = given.iter().map(|name| name.trim().to_owned()).collect();
-        let invalid_length = names
-            .iter()
-            .map(String::len)
-            .find(|bytes| !(1..=2 * LISTING_TEXT_BYTES_MAX).contains(bytes));
-
-        let number = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
-        if let Some(bytes) = invalid_length {
-            let most = number(2 * LISTING_TEXT_BYTES_MAX);
-            return Err(SourceFault::OutOfRange {
-                name: "the length of a publisher's name",
-                found: number(bytes),
-                least: 1,
-                most,
-            });
-        }
-        if number(names.len()) > SELECTORS_MAX {
-            return Err(SourceFault::OutOfRange {
-                name,
-                found: number(names.len()),
-                least: 0,
-                most: SELECTORS_MAX,
-            });
-        }
-        *list = if names.is_empty() { None } else { Some(Vec::from_iter(names)) };
+    if let Some(names) = &change.publishers {
+        new.publishers = validated_names(names, "the number of publishers")?;
+    }
+    if let Some(names) = &change.excluded_publishers {
+        new.excluded_publishers = validated_names(names, "the number of excluded publishers")?;
     }
     Ok(new)
+}
+
+/// Trims and sorts a list of publishers' names. An empty list unsets its setting. `count_name` names
+/// their number in an error.
+fn validated_names(
+    names: &[String],
+    count_name: &'static str,
+) -> Result<Option<Vec<String>>, SourceFault> {
+    const NAME_BYTES_MAX: usize = 2 * LISTING_TEXT_BYTES_MAX;
+    let to_u32 = |count: usize| u32::try_from(count).unwrap_or(u32::MAX);
+    let names: BTreeSet<String> = names.iter().map(|name| name.trim().to_owned()).collect();
+
+    if let Some(invalid) = names.iter().find(|name| !(1..=NAME_BYTES_MAX).contains(&name.len())) {
+        return Err(SourceFault::OutOfRange {
+            name: "the length of a publisher's name",
+            found: to_u32(invalid.len()),
+            least: 1,
+            most: to_u32(NAME_BYTES_MAX),
+        });
+    }
+    let found = to_u32(names.len());
+    if found > SELECTORS_MAX {
+        return Err(SourceFault::OutOfRange {
+            name: count_name,
+            found,
+            least: 0,
+            most: SELECTORS_MAX,
+        });
+    }
+    Ok(if names.is_empty() { None } else { Some(Vec::from_iter(names)) })
 }
 
 /// The organisations in a catalogue.
@@ -115,7 +116,7 @@ impl CataloguePublishers {
     }
 
     /// Returns the index of an entry's publisher.
-    pub(super) fn of(&self, entry: usize) -> usize {
+    pub(super) fn index_of(&self, entry: usize) -> usize {
         self.origins.of_entries[entry]
     }
 
@@ -126,10 +127,11 @@ impl CataloguePublishers {
         is_counted: impl Fn(usize) -> bool,
     ) -> Vec<PublisherCount> {
         let mut counts: BTreeMap<&str, u64> = BTreeMap::new();
-        for (at, entry) in entries.iter().enumerate() {
-            let is_other = !self.is_agency[self.of(at)] && !self.origins.is_unnamed[at];
-            if entry.kind == RecordKind::Dataset && is_other && is_counted(at) {
-                let (name, _) = self.publishers[self.of(at)].top();
+        for (position, entry) in entries.iter().enumerate() {
+            let publisher_index = self.index_of(position);
+            let is_other = !self.is_agency[publisher_index] && !self.origins.is_unnamed[position];
+            if entry.kind == RecordKind::Dataset && is_other && is_counted(position) {
+                let (name, _) = self.publishers[publisher_index].top();
                 *counts.entry(name).or_default() += 1;
             }
         }
@@ -150,7 +152,7 @@ impl CataloguePublishers {
 pub(super) struct Harvest<'a> {
     pub(super) entries: &'a [Statement],
     pub(super) ids: &'a [EntityId],
-    pub(super) found: &'a CataloguePublishers,
+    pub(super) catalogue_publishers: &'a CataloguePublishers,
 }
 
 impl Harvest<'_> {
@@ -160,8 +162,24 @@ impl Harvest<'_> {
             .filter(|position| self.entries[*position].kind == RecordKind::Dataset)
     }
 
+    fn datasets_with_fate(&self, fates: &[Fate], fate: Fate) -> Vec<usize> {
+        self.datasets().filter(|position| fates[*position] == fate).collect()
+    }
+
     pub(super) fn publisher(&self, position: usize) -> &Arc<ListedPublisher> {
-        &self.found.publishers[self.found.of(position)]
+        &self.catalogue_publishers.publishers[self.catalogue_publishers.index_of(position)]
+    }
+
+    /// Returns whether an entry's publisher is this node's agency or a part of it.
+    fn is_by_agency(&self, position: usize) -> bool {
+        self.catalogue_publishers.is_agency[self.catalogue_publishers.index_of(position)]
+    }
+
+    /// Returns whether an entry is no dataset, and has an access mark. That applies to the links of the
+    /// datasets below it.
+    fn guards_datasets(&self, position: usize) -> bool {
+        let entry = &self.entries[position];
+        entry.kind != RecordKind::Dataset && is_marked(entry)
     }
 
     pub(super) fn keys(&self, position: usize) -> DatasetKeys {
@@ -243,60 +261,93 @@ impl Selector<'_> {
     pub(super) fn select(&self, entries: &mut Vec<Statement>) -> Result<Selection, PublishError> {
         let index = self.publisher.index();
         let marks = index.own_marks()?;
-        let found = CataloguePublishers::find(index, entries, self.address)?;
+        let catalogue_publishers = CataloguePublishers::find(index, entries, self.address)?;
         let ids: Vec<EntityId> = entries.iter().map(|entry| entry.entity(&index.own())).collect();
-        let harvest = Harvest { entries, ids: &ids, found: &found };
-        let Choice { is_selected, excluded, unmatched, meanings } = self.choose(&harvest);
-
-        let is_listed = self.settings.listed == Some(true);
-        let mut facts = if is_listed { Some(self.facts(&marks, &found, &ids)?) } else { None };
-        let mut fates = Vec::new();
-        for (at, (entry, id)) in entries.iter().zip(&ids).enumerate() {
-            // Its access mark applies to the links of the datasets below it.
-            let is_guard = entry.kind != RecordKind::Dataset && is_marked(entry);
-            let fate = match &facts {
-                _ if !is_selected[found.of(at)] && !is_guard => Fate::Excluded,
-                _ if excluded.contains(&at) => Fate::Excluded,
-                Some(facts) => self.fate(facts, (&found, found.of(at)), (entry, id), is_guard)?,
-                None => Fate::Own,
-            };
-            fates.push(fate);
-        }
-        let superseded = match &mut facts {
-            Some(facts) => self.follow_to_members(facts, &harvest, &mut fates)?,
-            None => Vec::new(),
-        };
+        let harvest = Harvest { entries, ids: &ids, catalogue_publishers: &catalogue_publishers };
+        let choice = self.choose(&harvest);
+        let (mut fates, superseded) = self.decide_fates(&harvest, &choice, &marks)?;
 
         let attachments = index.own_attachments()?.into_iter();
         let attachments =
             attachments.map(|(_, attachment)| (attachment.dataset, attachment)).collect();
-        let usual = if is_listed { Fate::Listed } else { Fate::Own };
-        let wanted: Vec<usize> = harvest.datasets().filter(|at| fates[*at] == usual).collect();
+        let published_fate = if self.is_listed() { Fate::Listed } else { Fate::Own };
+        let wanted = harvest.datasets_with_fate(&fates, published_fate);
         let Doubles { repeated, moved } =
             self.find_doubles(&harvest, &wanted, &marks, &attachments)?;
         for position in repeated {
             fates[position] = Fate::Repeated;
         }
 
-        let selection = self.selection(&marks, &found, (entries, &ids), &fates);
-        let mut selection = Selection { meanings, moved, attachments, ..selection };
+        let mut selection = Selection {
+            publishers: self.summarise_publishers(&harvest, &fates, choice.unmatched),
+            meanings: choice.meanings,
+            moved,
+            attachments,
+            ..self.marks_and_dropped(&marks, &harvest, &fates)
+        };
         selection.dropped.extend(superseded);
-        if is_listed || !unmatched.is_empty() {
-            let mut counts = counts(&found, entries, &fates);
-            counts.unmatched = unmatched;
-            selection.publishers.listing = Some(counts);
-        }
-        if self.settings.listed.is_none() {
-            selection.publishers.other_publishers =
-                found.others(entries, |at| fates[at] == Fate::Own);
-        }
 
-        let own = entries.iter_mut().zip(&ids).zip(&fates).filter(|(_, fate)| **fate == Fate::Own);
-        add_specifications(own.map(|(entry, _)| entry), &selection)?;
+        let with_fates = entries.iter_mut().zip(&ids).zip(&fates);
+        let own_entries =
+            with_fates.filter(|(_, fate)| **fate == Fate::Own).map(|(entry, _)| entry);
+        add_specifications(own_entries, &selection)?;
 
         let mut fates = fates.into_iter();
         entries.retain(|_| matches!(fates.next(), Some(Fate::Own | Fate::Listed)));
         Ok(selection)
+    }
+
+    pub(super) fn is_listed(&self) -> bool {
+        self.settings.listed == Some(true)
+    }
+
+    /// Returns the fate of each entry, and the old ids of the listings that members have superseded.
+    fn decide_fates(
+        &self,
+        harvest: &Harvest<'_>,
+        choice: &Choice,
+        marks: &Marks,
+    ) -> Result<(Vec<Fate>, Vec<EntityId>), PublishError> {
+        let mut facts =
+            if self.is_listed() { Some(self.listing_facts(marks, harvest)?) } else { None };
+
+        let mut fates = Vec::new();
+        for position in 0..harvest.entries.len() {
+            let is_guard = harvest.guards_datasets(position);
+            let is_wanted =
+                is_guard || choice.is_selected[harvest.catalogue_publishers.index_of(position)];
+            fates.push(match &facts {
+                _ if !is_wanted || choice.excluded.contains(&position) => Fate::Excluded,
+                Some(facts) => self.fate_in_listed_source(facts, harvest, position, is_guard)?,
+                None => Fate::Own,
+            });
+        }
+
+        let superseded = match &mut facts {
+            Some(facts) => self.follow_to_members(facts, harvest, &mut fates)?,
+            None => Vec::new(),
+        };
+        Ok((fates, superseded))
+    }
+
+    fn summarise_publishers(
+        &self,
+        harvest: &Harvest<'_>,
+        fates: &[Fate],
+        unmatched: Vec<String>,
+    ) -> SourcePublishers {
+        let mut summary = SourcePublishers::default();
+        if self.is_listed() || !unmatched.is_empty() {
+            let mut counts = count_fates(harvest, fates);
+            counts.unmatched = unmatched;
+            summary.listing = Some(counts);
+        }
+        // Until staff say whose catalogue it is, they are shown the other publishers in it.
+        if self.settings.listed.is_none() {
+            let is_own = |position: usize| fates[position] == Fate::Own;
+            summary.other_publishers = harvest.catalogue_publishers.others(harvest.entries, is_own);
+        }
+        summary
     }
 
     /// Decides again about listed datasets that a member has under their new IRIs, as if the IRIs had not
@@ -307,48 +358,44 @@ impl Selector<'_> {
         harvest: &Harvest<'_>,
         fates: &mut [Fate],
     ) -> Result<Vec<EntityId>, PublishError> {
-        let of_members: Vec<usize> =
-            harvest.datasets().filter(|at| fates[*at] == Fate::OfMember).collect();
-        let moved = self.find_moved(harvest, &of_members, facts.marks)?;
-        facts.renamed = moved.values().copied().collect();
+        let of_members = harvest.datasets_with_fate(fates, Fate::OfMember);
+        let new_id_by_old = self.find_moved(harvest, &of_members, facts.marks)?;
+        facts.renamed = new_id_by_old.values().copied().collect();
 
         let mut still_listed = BTreeSet::new();
-        for at in of_members {
-            let id = &harvest.ids[at];
+        for position in of_members {
+            let id = &harvest.ids[position];
             if !facts.renamed.contains(id) {
                 continue;
             }
-            let publisher = (harvest.found, harvest.found.of(at));
-            fates[at] = self.fate(facts, publisher, (&harvest.entries[at], id), false)?;
-            if fates[at] == Fate::Listed {
+            let is_guard = harvest.guards_datasets(position);
+            fates[position] = self.fate_in_listed_source(facts, harvest, position, is_guard)?;
+            if fates[position] == Fate::Listed {
                 still_listed.insert(*id);
             }
         }
-        let superseded = moved.into_iter().filter(|(_, new)| !still_listed.contains(new));
+        let superseded = new_id_by_old.into_iter().filter(|(_, new)| !still_listed.contains(new));
         Ok(superseded.map(|(old, _)| old).collect())
     }
 
-    fn facts<'m>(
+    fn listing_facts<'m>(
         &self,
         marks: &'m Marks,
-        found: &CataloguePublishers,
-        ids: &[EntityId],
+        harvest: &Harvest<'_>,
     ) -> Result<ListingFacts<'m>, PublishError> {
         let index = self.publisher.index();
         let members = index.member_identities()?;
-        let member_of = found
-            .publishers
-            .iter()
-            .map(|publisher| index.member_behind(publisher, &members))
-            .collect();
+        let publishers = harvest.catalogue_publishers.publishers.iter();
+        let member_of =
+            publishers.map(|publisher| index.member_behind(publisher, &members)).collect();
         let own_sources = self.publisher.shares().of_kind(|kind| kind == ShareKind::Own);
 
-        let keeps_own = ids.iter().enumerate().any(|(at, id)| {
-            found.is_agency[found.of(at)]
-                && self.share.contains(id)
-                && self.held.kind(id).is_some()
-                && !marks.is_listed(id)
-        });
+        let is_published_as_own = |id: &EntityId| {
+            self.share.contains(id) && self.held.kind(id).is_some() && !marks.is_listed(id)
+        };
+        let mut entries = harvest.ids.iter().enumerate();
+        let keeps_own =
+            entries.any(|(position, id)| harvest.is_by_agency(position) && is_published_as_own(id));
         Ok(ListingFacts {
             marks,
             members,
@@ -359,75 +406,89 @@ impl Selector<'_> {
         })
     }
 
-    fn fate(
+    fn fate_in_listed_source(
         &self,
         facts: &ListingFacts<'_>,
-        (found, publisher_index): (&CataloguePublishers, usize),
-        (entry, id): (&Statement, &EntityId),
+        harvest: &Harvest<'_>,
+        position: usize,
         is_guard: bool,
     ) -> Result<Fate, PublishError> {
         let index = self.publisher.index();
-        let own = index.own();
+        let entry = &harvest.entries[position];
+        let id = &harvest.ids[position];
+
+        // A listed source never changes an entry that the agency has published in another way.
         let is_published = self.held.kind(id).is_some();
-        let is_by_hand = is_published && !self.share.contains(id) && !facts.marks.is_listed(id);
-        if is_by_hand || facts.own_sources.contains(id) {
+        let is_published_by_hand =
+            is_published && !self.share.contains(id) && !facts.marks.is_listed(id);
+        if is_published_by_hand || facts.own_sources.contains(id) {
             return Ok(Fate::OfMember);
         }
-        if found.is_agency[publisher_index] && facts.keeps_own {
+        if harvest.is_by_agency(position) && facts.keeps_own {
             return Ok(Fate::Own);
         }
-        let is_published = is_published || facts.renamed.contains(id);
         if is_guard {
             return Ok(Fate::Listed);
         }
-        if found.is_agency[publisher_index] || is_table_api_of_member(index, entry) {
+        if harvest.is_by_agency(position) || is_table_api_of_member(index, entry) {
             return Ok(Fate::OfMember);
         }
 
         // A listing that has given way stays away after the member's withdrawal has expired.
-        let publisher = &found.publishers[publisher_index];
+        let is_listed_now = is_published || facts.renamed.contains(id);
+        let publisher = harvest.publisher(position);
         let is_confirmed = publisher.confirmed().any(|member| index.is_present(member));
-        let earlier = if is_confirmed { facts.marks.successor(id) } else { None };
-        if let Some(successor) = index.confirmed_entry(&own, publisher, &entry.iri)?.or(earlier) {
-            let was_listed = is_published || earlier.is_some();
+        let earlier_successor = if is_confirmed { facts.marks.successor(id) } else { None };
+        let members_entry = index.confirmed_entry(&index.own(), publisher, &entry.iri)?;
+        if let Some(successor) = members_entry.or(earlier_successor) {
+            let was_listed = is_listed_now || earlier_successor.is_some();
             return Ok(if was_listed { Fate::Yields(successor) } else { Fate::OfMember });
         }
-        if is_published {
-            return Ok(Fate::Listed);
-        }
 
-        // A portal has the datasets that members have exported to it.
-        let generator = entry
-            .iri
-            .strip_prefix("urn:dela:")
-            .and_then(|rest| rest.split(':').next()?.parse().ok());
-        let is_exported =
-            facts.members.iter().any(|(member, _)| Some(*member) == generator && *member != own);
-        let member_has_twin = match facts.member_of[publisher_index] {
-            Some(member) => {
-                let twin = twin_id(&entry.iri, &own, &member);
-                index.has_own_record(&member, &twin)?
-                    && !index.keeps_rows((&own, id), (&member, &twin))?
-            }
-            None => false,
-        };
-        Ok(if is_exported || member_has_twin { Fate::OfMember } else { Fate::Listed })
+        if is_listed_now || !self.member_has_entry(facts, harvest, position)? {
+            Ok(Fate::Listed)
+        } else {
+            Ok(Fate::OfMember)
+        }
     }
 
-    fn selection(
+    /// Returns whether another member has exported an entry to the source, or publishes its twin.
+    fn member_has_entry(
         &self,
-        marks: &Marks,
-        found: &CataloguePublishers,
-        (entries, ids): (&[Statement], &[EntityId]),
-        fates: &[Fate],
-    ) -> Selection {
+        facts: &ListingFacts<'_>,
+        harvest: &Harvest<'_>,
+        position: usize,
+    ) -> Result<bool, PublishError> {
+        let index = self.publisher.index();
+        let own_agency = index.own();
+        let iri = &harvest.entries[position].iri;
+
+        // A portal has the datasets that members have exported to it.
+        let generator =
+            iri.strip_prefix("urn:dela:").and_then(|rest| rest.split(':').next()?.parse().ok());
+        let is_exported = facts
+            .members
+            .iter()
+            .any(|(member, _)| Some(*member) == generator && *member != own_agency);
+
+        let Some(member) = facts.member_of[harvest.catalogue_publishers.index_of(position)] else {
+            return Ok(is_exported);
+        };
+        let twin = twin_id(iri, &own_agency, &member);
+        let twin_replaces_listing = index.has_own_record(&member, &twin)?
+            && !index.keeps_rows((&own_agency, &harvest.ids[position]), (&member, &twin))?;
+        Ok(is_exported || twin_replaces_listing)
+    }
+
+    /// Returns a selection that has only the changes of marks, and the entries that are left out.
+    fn marks_and_dropped(&self, marks: &Marks, harvest: &Harvest<'_>, fates: &[Fate]) -> Selection {
         let listed_sources = self.publisher.shares().of_kind(|kind| kind != ShareKind::Own);
         let mut selection = Selection::default();
-        for (at, (id, fate)) in ids.iter().zip(fates).enumerate() {
-            let publisher = || Arc::clone(&found.publishers[found.of(at)]);
+        for (position, (id, fate)) in harvest.ids.iter().zip(fates).enumerate() {
+            let publisher = || Arc::clone(harvest.publisher(position));
             match fate {
                 Fate::Listed => {
-                    let is_dataset = entries[at].kind == RecordKind::Dataset;
+                    let is_dataset = harvest.entries[position].kind == RecordKind::Dataset;
                     selection.marks.listed.insert(*id, (publisher(), is_dataset));
                 }
                 // A source from an old backup does not know that it was marked, so it clears nothing.
@@ -447,7 +508,6 @@ impl Selector<'_> {
                 }
             }
         }
-
         selection
     }
 }
@@ -477,16 +537,17 @@ fn add_specifications<'a>(
     Ok(())
 }
 
-fn counts(found: &CataloguePublishers, entries: &[Statement], fates: &[Fate]) -> ListingCounts {
+fn count_fates(harvest: &Harvest<'_>, fates: &[Fate]) -> ListingCounts {
     let mut counts = ListingCounts::default();
     let mut organisations = BTreeSet::new();
-    for (at, (entry, fate)) in entries.iter().zip(fates).enumerate() {
-        match fate {
-            _ if entry.kind != RecordKind::Dataset => {}
+    for position in harvest.datasets() {
+        match fates[position] {
             Fate::Listed => {
                 counts.datasets += 1;
-                counts.unnamed += u64::from(found.origins.is_unnamed[at]);
-                organisations.insert(&found.publishers[found.of(at)].top().1.key);
+                counts.unnamed +=
+                    u64::from(harvest.catalogue_publishers.origins.is_unnamed[position]);
+                let (_, organisation) = harvest.publisher(position).top();
+                organisations.insert(&organisation.key);
             }
             Fate::Excluded => counts.excluded += 1,
             Fate::Repeated => counts.repeated += 1,

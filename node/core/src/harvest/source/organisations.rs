@@ -81,17 +81,29 @@ fn listing_named(
 ) -> Result<Option<(String, Meaning)>, PublishError> {
     let index = publisher.index();
     // The withdrawal reports what is wrong with the name.
-    let Ok(found) = index.own_first(name.clone()).and_then(|name| index.described(&name)) else {
+    let Ok(described) = index.own_first(name.clone()).and_then(|name| index.described(&name))
+    else {
         return Ok(None);
     };
     let marks = index.own_marks()?;
-    if found.record.kind() != RecordKind::Dataset {
+    if described.record.kind() != RecordKind::Dataset {
         return Ok(None);
     }
-    Ok(marks.publisher(&found.record.entity()).map(|listed| {
-        let meaning = Meaning::of_dataset(DatasetKeys::of(&found.description), listed);
-        (found.description.iri().to_owned(), meaning)
+    Ok(marks.publisher(&described.record.entity()).map(|listed| {
+        let meaning = Meaning::of_dataset(DatasetKeys::of(&described.description), listed);
+        (described.description.iri().to_owned(), meaning)
     }))
+}
+
+/// Returns the IRIs and the numbers of the listed publishers that have a name.
+fn organisation_meaning(publisher: &Publisher, name: &str) -> Result<Meaning, PublishError> {
+    let mut meaning = Meaning::default();
+    for listed in &publisher.index().own_marks()?.publishers {
+        if listed.is_named(name) {
+            meaning.learn(name, listed);
+        }
+    }
+    Ok(meaning)
 }
 
 /// Returns the listings that gave way to a member which has left, or which the lister has since denied.
@@ -112,26 +124,22 @@ impl Scheduler {
     where
         E: From<SourceFault> + From<PublishError>,
     {
-        let given = typed.to_owned();
-        let name = match self.publisher().blocking(move |this| this.listed_publisher(&given)).await
-        {
+        let typed_name = typed.to_owned();
+        let found =
+            self.publisher().blocking(move |publisher| publisher.listed_publisher(&typed_name));
+        let name = match found.await {
             Ok((name, _)) => name,
             Err(unknown) => return self.exclude_dataset(typed, unknown).await,
         };
-        let excluded = name.clone();
-        let meaning = self.publisher().blocking(move |this| {
-            let mut meaning = Meaning::default();
-            for publisher in &this.index().own_marks()?.publishers {
-                if publisher.is_named(&excluded) {
-                    meaning.learn(&excluded, publisher);
-                }
-            }
-            Ok((excluded, meaning))
-        });
-        let (excluded, meaning) = meaning.await?;
+        let learned_name = name.clone();
+        let meaning = self
+            .publisher()
+            .blocking(move |publisher| organisation_meaning(publisher, &learned_name))
+            .await?;
 
         // The sources come first, so that no harvest publishes the entries again.
         let sources = self.sources().clone();
+        let excluded = name.clone();
         blocking(move || sources.exclude(&excluded, &meaning)).await?;
         Ok(self.publisher().withdraw_organisation(name).await?)
     }
@@ -145,13 +153,15 @@ impl Scheduler {
     where
         E: From<SourceFault> + From<PublishError>,
     {
-        let given = typed.to_owned();
-        let Ok(id) = self.publisher().blocking(move |this| this.own_listing(&given)).await else {
+        let typed_name = typed.to_owned();
+        let Ok(id) =
+            self.publisher().blocking(move |publisher| publisher.own_listing(&typed_name)).await
+        else {
             return Err(unknown.into());
         };
         let mut report = OrganisationReport::default();
         report.organisation =
-            self.publisher().blocking(move |this| Ok(this.dataset_title(id))).await?;
+            self.publisher().blocking(move |publisher| Ok(publisher.dataset_title(id))).await?;
         report.withdrawn = 1;
 
         let withdrawal =
@@ -170,14 +180,15 @@ impl Scheduler {
     where
         E: From<SourceFault> + From<PublishError>,
     {
-        let listing = self.publisher().blocking(move |this| listing_named(this, &name)).await?;
-        let done = Box::pin(withdrawal).await.map_err(Into::into)?;
+        let listing =
+            self.publisher().blocking(move |publisher| listing_named(publisher, &name)).await?;
+        let withdrawn = Box::pin(withdrawal).await.map_err(Into::into)?;
         if let Some((iri, meaning)) = listing {
             // This makes the sources due, so a harvest that has just listed it again is undone.
             let sources = self.sources().clone();
             blocking(move || sources.exclude(&iri, &meaning)).await?;
         }
-        Ok(done)
+        Ok(withdrawn)
     }
 
     /// Makes listings give way when a confirmed member publishes them, and return when it has left.
@@ -202,21 +213,21 @@ impl Scheduler {
         }
     }
 
-    /// `returning` has the listings for which a harvest has been requested. Their source may have lost
-    /// them, so it is requested only once.
+    /// `requested_listings` has the listings for which a harvest has been requested.
     async fn settle_listings(
         &self,
-        returning: &mut BTreeSet<EntityId>,
+        requested_listings: &mut BTreeSet<EntityId>,
     ) -> Result<(), PublishError> {
         self.publisher().give_way().await?;
 
         let due = self.publisher().blocking(due_to_return).await?;
-        if !due.is_subset(returning) {
+        // A source may have lost such a listing, so a harvest is requested only once for each.
+        if !due.is_subset(requested_listings) {
             let sources = self.sources().clone();
             let repeated = blocking(move || sources.repeat_listed()).await;
             repeated.map_err(|fault| PublishError::Disk(std::io::Error::other(fault)))?;
         }
-        *returning = due;
+        *requested_listings = due;
         Ok(())
     }
 }

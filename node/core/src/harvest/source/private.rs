@@ -22,7 +22,7 @@ pub(super) const TIMEOUT: Duration = Duration::from_secs(2 * 60);
 const RESPONSE_BYTES_MAX: usize = 16 * 1024 * 1024;
 
 /// Returns the site and the id in a package's IRI, if the source is at that site.
-fn package<'a>(source: &str, iri: &'a str) -> Option<(&'a str, &'a str)> {
+fn package_at_site<'a>(source: &str, iri: &'a str) -> Option<(&'a str, &'a str)> {
     let (site, id) = iri.rsplit_once("/dataset/")?;
     let rest = source.strip_prefix(site)?;
     let is_id = id.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c));
@@ -38,28 +38,30 @@ pub(super) fn refused<'a>(
     missing: &[(EntityId, String)],
     mut present: impl Iterator<Item = &'a str>,
 ) -> Vec<EntityId> {
-    let ask = |site: &str, action: &str| {
+    let call_action = |site: &str, action: &str| {
         let address = format!("{site}/api/3/action/{action}");
         let accept = "application/json";
         let bytes_max = RESPONSE_BYTES_MAX;
         web.get(&Request { address: &address, accept, bytes_max, known: None })
     };
-    let show = |(site, id): (&str, &str)| ask(site, &format!("package_show?id={id}"));
+    let show_package =
+        |(site, id): (&str, &str)| call_action(site, &format!("package_show?id={id}"));
 
-    let missing = missing.iter().filter_map(|(id, iri)| Some((*id, package(source, iri)?)));
+    let missing = missing.iter().filter_map(|(id, iri)| Some((*id, package_at_site(source, iri)?)));
     let missing: Vec<_> = missing.collect();
     let Some((_, (site, _))) = missing.first() else { return Vec::new() };
     // A site that refuses every request proves nothing, so a request that should succeed comes
     // first.
-    let listed = present.find_map(|iri| package(source, iri));
-    let probe = match listed {
-        Some(package) => show(package),
-        None => ask(site, "status_show"),
+    let public_package = present.find_map(|iri| package_at_site(source, iri));
+    let probe = match public_package {
+        Some(package) => show_package(package),
+        None => call_action(site, "status_show"),
     };
     if probe.is_err() {
         return Vec::new();
     }
 
-    let is_refused = |package| matches!(show(package), Err(FetchError::Status { status: 403, .. }));
+    let is_refused =
+        |package| matches!(show_package(package), Err(FetchError::Status { status: 403, .. }));
     missing.iter().filter(|(_, package)| is_refused(*package)).map(|(id, _)| *id).collect()
 }

@@ -156,11 +156,11 @@ pub(super) struct Attempt<'a> {
     /// Whether to report the changes without publishing them.
     pub(super) dry_run: bool,
     /// Whether to fetch the source unconditionally.
-    pub(super) whole: bool,
+    pub(super) is_unconditional: bool,
     /// Whether this run withdraws vanished datasets that have uploaded files.
     pub(super) withdraw_files: bool,
     /// A random number, for the jitter of the next run's time.
-    pub(super) chance: u64,
+    pub(super) jitter: u64,
 }
 
 impl Attempt<'_> {
@@ -189,8 +189,8 @@ impl Attempt<'_> {
         let sources = self.begun.sources.clone();
         let id = self.begun.entry.id.clone();
         let started_at = self.begun.started_at;
-        let chance = self.chance;
-        blocking(move || sources.record_start(&id, started_at, chance)).await
+        let jitter = self.jitter;
+        blocking(move || sources.record_start(&id, started_at, jitter)).await
     }
 
     /// Restores the source's schedule after shutdown has interrupted the run.
@@ -216,7 +216,8 @@ impl Attempt<'_> {
         // Nothing is fetched unless it can be published.
         self.publisher.refuse_while_recovering().map_err(PublishError::from)?;
 
-        let known = if self.whole { None } else { entry.known(self.begun.started_at).cloned() };
+        let known =
+            if self.is_unconditional { None } else { entry.known(self.begun.started_at).cloned() };
         let place = Place::Address { address: entry.address.clone(), kind: entry.kind, known };
         let CheckOptions { profile, language } = CheckOptions::default();
         let check = entry.strict.then_some(profile);
@@ -253,9 +254,9 @@ impl Attempt<'_> {
         }
 
         let entry = &self.begun.entry;
-        let mut known: BTreeSet<EntityId> = self.entries(&reading).into_keys().collect();
-        known.extend(reading.account.private().chain(reading.account.unread()));
-        let mut missing: Vec<EntityId> = entry.share.difference(&known).copied().collect();
+        let mut accounted_for: BTreeSet<EntityId> = self.entries(&reading).into_keys().collect();
+        accounted_for.extend(reading.account.private().chain(reading.account.unread()));
+        let mut missing: Vec<EntityId> = entry.share.difference(&accounted_for).copied().collect();
         if missing.is_empty() {
             return Ok(reading);
         }
@@ -285,12 +286,12 @@ impl Attempt<'_> {
     }
 
     /// Returns the entries of this source alone that it now marks as not public.
-    fn private(&self, reading: &Reading) -> BTreeSet<EntityId> {
+    fn private_entries(&self, reading: &Reading) -> BTreeSet<EntityId> {
         let entry = &self.begun.entry;
         let entries = self.entries(reading);
-        let beside = self.publisher.shares().beside(&entry.id);
-        let own = reading.account.private().filter(|id| entry.share.contains(id));
-        own.filter(|id| !beside.contains(id) && !entries.contains_key(id)).collect()
+        let in_other_sources = self.publisher.shares().beside(&entry.id);
+        let in_share = reading.account.private().filter(|id| entry.share.contains(id));
+        in_share.filter(|id| !in_other_sources.contains(id) && !entries.contains_key(id)).collect()
     }
 
     /// Returns the published entries that the source still names, but that could not be read whole.
@@ -314,13 +315,13 @@ impl Attempt<'_> {
         let marked = reading.statements.iter().filter(|statement| is_marked(statement));
         let marked =
             Reading { statements: marked.cloned().collect(), account: reading.account.clone() };
-        let part = ImportScope {
+        let scope = ImportScope {
             left: self.publisher.shares().before(&self.begun.entry.id),
-            withdraw: Withdraw::These(self.private(reading)),
+            withdraw: Withdraw::These(self.private_entries(reading)),
             hold_new: true,
             uploads: UploadPolicy::Keep,
         };
-        let planned = locked.plan(held, Arc::new(marked), part, self.dry_run).await?;
+        let planned = locked.plan(held, Arc::new(marked), scope, self.dry_run).await?;
         locked.carry_out(planned).await.map(drop)
     }
 
@@ -357,6 +358,7 @@ impl Attempt<'_> {
                 let mut selection = selector.select(&mut reading.statements)?;
                 selection.publishers.undescribed = unread.len() as u64;
                 if let Some(counts) = &mut selection.publishers.listing {
+                    // A name that another source excludes is no mistake in a source that lacks it.
                     let is_selected = |name: &String| {
                         settings.publishers.iter().flatten().any(|selected| selected == name)
                     };
@@ -371,10 +373,12 @@ impl Attempt<'_> {
 
     /// Returns an error if the new listed entries do not fit the agency's quota of records.
     fn check_quota(&self, marks: &MarkChanges, held: &PublishedEntries) -> Option<SourceError> {
-        let new = marks.listed.iter().filter(|(entry, _)| held.kind(entry).is_none());
+        let new_entries = marks.listed.iter().filter(|(entry, _)| held.kind(entry).is_none());
         let publishers: BTreeSet<_> =
-            new.clone().map(|(_, (publisher, _))| &publisher.origin).collect();
-        let needed = (new.count() + publishers.len().min(usize::from(u8::MAX))) as u64;
+            new_entries.clone().map(|(_, (publisher, _))| &publisher.origin).collect();
+        // The marks take records too: one for each publisher, up to a limit.
+        let mark_records = publishers.len().min(usize::from(u8::MAX));
+        let needed = (new_entries.count() + mark_records) as u64;
         let (room, quota) = self.publisher.listing_quota();
         (needed > room).then(|| SourceError {
             reason: format!(
@@ -403,27 +407,30 @@ impl Attempt<'_> {
             return Err(errors.into());
         }
 
+        // Decide what is withdrawn, and whether new entries are held back.
         let mut marks = core::mem::take(&mut selection.marks);
         let entries = self.named_entries(&reading, &held);
         let is_incomplete = reading.account.is_incomplete();
         let over_quota = self.check_quota(&marks, &held);
-        let mut verdict = if is_incomplete {
-            selection.moved.clear();
-            self.postpone(&entries)
-        } else {
-            self.judge_moves(&held, &reading, &mut selection, over_quota.is_some())
-        };
+        let mut verdict =
+            self.judge_harvest(&held, &reading, &entries, &mut selection, over_quota.is_some());
         let hold_new = verdict.hold_new || over_quota.is_some();
-        let left = self.publisher.shares().before(&self.begun.entry.id);
 
-        let mut share: BTreeSet<EntityId> = entries.into_keys().collect();
-        if hold_new {
-            share.retain(|entity| held.kind(entity).is_some());
-        }
-        marks.listed.retain(|entity, _| share.contains(entity) && !left.contains(entity));
+        // Plan the publication. An entry that an older source has is left to that source.
+        let of_older_sources = self.publisher.shares().before(&self.begun.entry.id);
+        let is_published_after = |entity: &EntityId| !hold_new || held.kind(entity).is_some();
+        let mut share: BTreeSet<_> = entries.into_keys().filter(is_published_after).collect();
+        marks
+            .listed
+            .retain(|entity, _| share.contains(entity) && !of_older_sources.contains(entity));
         let withdraw = Withdraw::These(verdict.withdraw.clone());
-        let part = ImportScope { left, withdraw, hold_new, uploads: self.upload_policy() };
-        let mut planned = locked.plan(held.clone(), reading.clone(), part, self.dry_run).await?;
+        let scope = ImportScope {
+            left: of_older_sources,
+            withdraw,
+            hold_new,
+            uploads: self.upload_policy(),
+        };
+        let mut planned = locked.plan(held.clone(), reading.clone(), scope, self.dry_run).await?;
         // A listing that stays published, as for its uploaded files, keeps its mark.
         let withdrawn: BTreeSet<_> =
             planned.statements.iter().map(|statement| statement.entity(&self.own)).collect();
@@ -434,17 +441,16 @@ impl Attempt<'_> {
         let lost_attachments = self.describe_lost(&selection, &verdict, &withdrawn).await?;
         self.warn_of_personal_data(reading, &mut planned.report).await?;
 
+        // The share is saved before the publication, so that every entry has a source after a crash.
         self.remember_missing(&mut verdict, &planned.files);
         share.extend(verdict.memory.missing.keys());
         if is_incomplete {
             share.extend(&self.begun.entry.share);
         }
+        self.write_ahead(&share).await?;
+
         let left = planned.left;
         let held_back = planned.held_back;
-        if !self.dry_run {
-            self.write_ahead(&share).await?;
-        }
-
         let Extended { base: report, more: files } = locked.carry_out(planned).await?;
         drop(locked);
         self.map_files(&moved_attachments).await?;
@@ -472,20 +478,27 @@ impl Attempt<'_> {
         UploadPolicy::from_flag(self.withdraw_files || self.begun.entry.withdraw_files)
     }
 
-    /// Judges a complete harvest. A dataset with a new IRI gets no grace period under its old one, since
-    /// it would be there twice. It moves only if new entries can be published.
-    fn judge_moves(
+    /// Judges a harvest. A dataset with a new IRI gets no grace period under its old one, since it would
+    /// be there twice. It moves only if the harvest is complete, and new entries can be published.
+    fn judge_harvest(
         &self,
         held: &PublishedEntries,
         reading: &Reading,
+        entries: &BTreeMap<EntityId, RecordKind>,
         selection: &mut Selection,
         is_over_quota: bool,
     ) -> Verdict {
+        if reading.account.is_incomplete() {
+            selection.moved.clear();
+            return self.postpone(entries);
+        }
+
         let verdict = self.judge(held, reading, &selection.dropped);
         if verdict.hold_new || is_over_quota || selection.moved.is_empty() {
             selection.moved.clear();
             return verdict;
         }
+        // A moved dataset is withdrawn under its old IRI at once, so that it is not there twice.
         selection.dropped.extend(selection.moved.keys());
         self.judge(held, reading, &selection.dropped)
     }
@@ -597,34 +610,44 @@ impl Attempt<'_> {
     ) -> Verdict {
         let entry = &self.begun.entry;
         let entries = &self.named_entries(reading, held);
-        let mut private = self.private(reading);
+        let mut withdrawn_at_once = self.private_entries(reading);
         // An entry that another source also manages is left to that source.
-        let beside = self.publisher.shares().beside(&entry.id);
-        private.extend(entry.share.intersection(dropped).filter(|entity| !beside.contains(entity)));
+        let in_other_sources = self.publisher.shares().beside(&entry.id);
+        withdrawn_at_once.extend(
+            entry.share.intersection(dropped).filter(|entity| !in_other_sources.contains(entity)),
+        );
 
-        let kept: BTreeMap<EntityId, RecordKind> = entry
+        let own_published: BTreeMap<EntityId, RecordKind> = entry
             .share
             .iter()
-            .filter(|entity| !beside.contains(entity) && !private.contains(entity))
+            .filter(|entity| {
+                !in_other_sources.contains(entity) && !withdrawn_at_once.contains(entity)
+            })
             .filter_map(|entity| Some((*entity, held.kind(entity)?)))
             .collect();
-        let new = entries
+        let new_entries = entries
             .iter()
             .filter(|(entity, kind)| **kind == RecordKind::Dataset && held.kind(entity).is_none());
-        let new_datasets = new.count() as u64;
+        let new_datasets = new_entries.count() as u64;
 
-        let answer = shrink_guard::HarvestedEntries { kept: &kept, entries, new_datasets };
+        let harvested =
+            shrink_guard::HarvestedEntries { kept: &own_published, entries, new_datasets };
         let time = self.publisher.time_bounds(self.begun.started_at);
         let grace = entry.grace();
-        let mut verdict =
-            shrink_guard::judge_between(&answer, &entry.memory, grace, time.earliest, time.latest);
-        verdict.withdraw.extend(private);
+        let mut verdict = shrink_guard::judge_between(
+            &harvested,
+            &entry.memory,
+            grace,
+            time.earliest,
+            time.latest,
+        );
+        verdict.withdraw.extend(withdrawn_at_once);
         verdict
     }
 
     /// Saves the entries that the source is about to own, in addition to its current ones.
     async fn write_ahead(&self, share: &BTreeSet<EntityId>) -> Result<(), RunFailure> {
-        if share.is_subset(&self.begun.entry.share) {
+        if self.dry_run || share.is_subset(&self.begun.entry.share) {
             return Ok(());
         }
         let more = share.clone();
@@ -648,8 +671,8 @@ impl Attempt<'_> {
             Err(failure) => (AppliedRun::default(), Some(failure)),
         };
 
-        let counted = applied.report.as_ref();
-        let count = |field: fn(&ImportReport) -> u64| counted.map_or(0, field);
+        let import_report = applied.report.as_ref();
+        let count = |field: fn(&ImportReport) -> u64| import_report.map_or(0, field);
         let run = SourceRun {
             started_at: self.begun.started_at,
             took_ms,
@@ -666,25 +689,29 @@ impl Attempt<'_> {
         };
 
         let report = applied.report.clone();
-        let more = applied.files.clone();
+        let files = applied.files.clone();
         let id = self.begun.entry.id.clone();
         let sources = self.begun.sources.clone();
         if self.dry_run {
             let mut source = sources.source(&id)?;
             source.waiting = applied.waiting;
-            return Ok(Extended { base: SourceReport { run, report, source }, more });
+            return Ok(Extended { base: SourceReport { run, report, source }, more: files });
         }
 
-        log(&id, &run, applied.waiting.as_ref());
-        let chance = self.chance;
-        let remembered = run.clone();
-        blocking(move || save_result(&sources, &id, remembered, applied, failure, chance)).await?;
+        log_run(&id, &run, applied.waiting.as_ref());
+        let jitter = self.jitter;
+        let run_for_history = run.clone();
+        blocking(move || save_result(&sources, &id, run_for_history, applied, failure, jitter))
+            .await?;
 
         let sources = self.begun.sources.clone();
         let id = self.begun.entry.id.clone();
         // The run must have ended before the source's state is read for the report.
         drop(self);
-        Ok(Extended { base: SourceReport { run, report, source: sources.source(&id)? }, more })
+        Ok(Extended {
+            base: SourceReport { run, report, source: sources.source(&id)? },
+            more: files,
+        })
     }
 }
 
@@ -695,7 +722,7 @@ fn save_result(
     run: SourceRun,
     applied: AppliedRun,
     failure: Option<RunFailure>,
-    chance: u64,
+    jitter: u64,
 ) -> Result<(), SourceFault> {
     let now = now();
     sources.update(id, move |entry| {
@@ -704,7 +731,7 @@ fn save_result(
         // If the listing settings changed during the run, the harvest is repeated with the new
         // ones.
         let is_outdated = failure.is_none() && applied.listing.base != entry.listing;
-        let ended = if let Some(failure) = failure {
+        let result = if let Some(failure) = failure {
             entry.failures = entry.failures.saturating_add(1);
             entry.error = Some(failure.error);
             let is_transient = failure.is_transient;
@@ -718,7 +745,7 @@ fn save_result(
             RunResult::Success
         };
 
-        entry.next_run_at = backoff::next(now, entry.every(), ended, chance);
+        entry.next_run_at = backoff::next(now, entry.every(), result, jitter);
         if is_outdated {
             entry.repeat_harvest(now);
         }
@@ -744,20 +771,23 @@ fn apply_run(entry: &mut super::entry::SourceEntry, applied: AppliedRun, run: &S
     entry.publishers = applied.listing.more;
     entry.incomplete = applied.is_incomplete;
 
-    let kept = applied.files.kept_for_files;
-    for new in kept.iter().filter(|kept| !entry.kept_for_files.contains(kept)) {
+    let kept_for_files = applied.files.kept_for_files;
+    for new in kept_for_files
+        .iter()
+        .filter(|kept_for_files| !entry.kept_for_files.contains(kept_for_files))
+    {
         tracing::warn!(
             source = entry.id, dataset = %new.id, title = new.title,
             "a dataset disappeared from its source but is kept, because it has uploaded files"
         );
     }
-    entry.kept_for_files = kept;
+    entry.kept_for_files = kept_for_files;
 
     // Someone may have accepted earlier withdrawals during the run.
-    let agreed = core::mem::take(&mut entry.memory.missing);
+    let previously_missing = core::mem::take(&mut entry.memory.missing);
     entry.memory = applied.memory;
     for (id, missing) in &mut entry.memory.missing {
-        missing.agreed |= agreed.get(id).is_some_and(|before| before.agreed);
+        missing.agreed |= previously_missing.get(id).is_some_and(|before| before.agreed);
     }
 
     entry.waiting = applied.waiting;
@@ -768,7 +798,7 @@ fn apply_run(entry: &mut super::entry::SourceEntry, applied: AppliedRun, run: &S
 }
 
 /// Logs the result of a run as one event.
-fn log(id: &str, run: &SourceRun, waiting: Option<&Waiting>) {
+fn log_run(id: &str, run: &SourceRun, waiting: Option<&Waiting>) {
     if let Some(error) = &run.error {
         let hint = error.hint.as_deref().unwrap_or_default();
         let message = if error.findings.is_empty() {

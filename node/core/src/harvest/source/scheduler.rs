@@ -60,6 +60,14 @@ static HARVESTING: Work = Work {
     backoff: Backoff::new(Duration::from_secs(5 * 60), Duration::from_secs(30 * 60)),
 };
 
+/// The cause of a run. Only a scheduled one makes a conditional request.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum RunKind {
+    Scheduled,
+    OnDemand,
+    DryRun,
+}
+
 /// The network settings for fetching sources.
 #[derive(Debug, Clone, Default)]
 pub struct SourceAccess {
@@ -200,8 +208,8 @@ impl Scheduler {
 
     /// Runs a scheduled harvest.
     async fn run_scheduled(&self, id: &str, slot: OwnedSemaphorePermit) {
-        let ended = self.run_in(id, false, false, UploadPolicy::Keep, slot).await;
-        self.report(id, ended.map(drop));
+        let ended = self.run_in_slot(id, RunKind::Scheduled, UploadPolicy::Keep, slot).await;
+        self.report_outcome(id, ended.map(drop));
     }
 
     /// Harvests a source for someone who does not wait for the result. With `accepts`, its pending
@@ -209,10 +217,10 @@ impl Scheduler {
     #[doc(hidden)]
     pub async fn run_unattended(&self, id: &str, accepts: bool) {
         let ended = if accepts { self.accept(id).await } else { self.run(id, false).await };
-        self.report(id, ended.map(drop));
+        self.report_outcome(id, ended.map(drop));
     }
 
-    fn report(&self, id: &str, ended: Result<(), SourceFault>) {
+    fn report_outcome(&self, id: &str, ended: Result<(), SourceFault>) {
         let reporter = HARVESTING.reporter().about(format!("source {id}"));
         match ended {
             // The source has its own result.
@@ -251,7 +259,8 @@ impl Scheduler {
         }
         let slot = Arc::clone(&self.slots).acquire_owned().await;
         let slot = slot.map_err(|_| SourceFault::Stopped)?;
-        self.run_in(name, dry_run, true, uploads, slot).await
+        let kind = if dry_run { RunKind::DryRun } else { RunKind::OnDemand };
+        self.run_in_slot(name, kind, uploads, slot).await
     }
 
     /// Accepts the source's pending withdrawals, and harvests it again once any current run has
@@ -268,10 +277,10 @@ impl Scheduler {
     ) -> Result<RunOutcome, SourceFault> {
         self.sources.refuse_if_restored(name)?;
         let sources = self.sources.clone();
-        let agreed = name.to_owned();
+        let source_name = name.to_owned();
         // This comes first, so that it applies to the entries that the user saw, and not to those
         // that a current run finds missing.
-        blocking(move || sources.agree(&agreed)).await?;
+        blocking(move || sources.agree(&source_name)).await?;
         loop {
             self.sources.idle(name).await?;
             match self.run_with(name, false, uploads).await {
@@ -302,15 +311,15 @@ impl Scheduler {
         Ok(blocking(remove).await?)
     }
 
-    async fn run_in(
+    async fn run_in_slot(
         &self,
         name: &str,
-        dry_run: bool,
-        whole: bool,
+        kind: RunKind,
         uploads: UploadPolicy,
         slot: OwnedSemaphorePermit,
     ) -> Result<RunOutcome, SourceFault> {
         let begun = self.sources.begin(name, now(), &self.stop)?;
+        let dry_run = kind == RunKind::DryRun;
         let attempt = Attempt {
             begun,
             publisher: &self.publisher,
@@ -318,9 +327,9 @@ impl Scheduler {
             access: &self.access,
             outbound: &self.outbound,
             dry_run,
-            whole: whole || dry_run,
+            is_unconditional: kind != RunKind::Scheduled,
             withdraw_files: uploads == UploadPolicy::Withdraw,
-            chance: getrandom::u64().unwrap_or_default(),
+            jitter: getrandom::u64().unwrap_or_default(),
         };
         let ended = attempt.complete(&self.stop).await;
         drop(slot);

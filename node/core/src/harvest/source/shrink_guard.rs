@@ -102,6 +102,7 @@ pub(super) fn judge_between(
     latest: Timestamp,
 ) -> Verdict {
     let mut verdict = judge(answer, memory, grace, earliest);
+    // A wait that begins now counts from the latest possible time, so a wrong clock cannot shorten it.
     let GuardState { missing, suspect } = &mut verdict.memory;
     for entry in missing.values_mut().filter(|entry| entry.answers == 1) {
         entry.since = latest;
@@ -119,35 +120,30 @@ fn judge(
     grace: Duration,
     now: Timestamp,
 ) -> Verdict {
-    let mut missing: BTreeMap<EntityId, MissingEntry> = BTreeMap::new();
-    for id in answer.kept.keys().filter(|id| !answer.entries.contains_key(id)) {
-        let known = memory.missing.get(id);
-        let first = MissingEntry { since: now, answers: 0, agreed: false };
-        let mut entry = known.copied().unwrap_or(first);
-        entry.answers = entry.answers.saturating_add(1);
-        missing.insert(*id, entry);
-    }
+    let mut missing = count_absences(answer, memory, now);
 
     // A suspicious loss is accepted once it has recurred for long enough, unless the source has
     // been emptied.
-    let suspicion = suspicion(answer, &missing);
+    let suspicion = find_suspicion(answer, &missing);
     let hold = grace.max(SUSPICIOUS_HOLD);
-    let suspect = suspicion.map(|_| suspect(&missing, memory.suspect.as_ref(), now));
-    let has_repeated = suspect.as_ref().is_some_and(|suspect| {
-        suspect.answers >= RESPONSES_MIN && now.since(suspect.since) >= hold
-    });
-    let has_repeated = has_repeated && suspicion != Some(Suspicion::Emptied);
+    let suspect =
+        suspicion.is_some().then(|| continue_loss(&missing, memory.suspect.as_ref(), now));
+    let has_lasted =
+        |loss: &SuspectedLoss| loss.answers >= RESPONSES_MIN && now.since(loss.since) >= hold;
+    let is_loss_accepted =
+        suspect.as_ref().is_some_and(has_lasted) && suspicion != Some(Suspicion::Emptied);
 
     let is_due = |entry: &MissingEntry| {
-        let waited = entry.answers >= RESPONSES_MIN && now.since(entry.since) >= grace;
-        entry.agreed || has_repeated || (suspicion.is_none() && (grace.is_zero() || waited))
+        let has_waited = entry.answers >= RESPONSES_MIN && now.since(entry.since) >= grace;
+        let is_past_grace = grace.is_zero() || has_waited;
+        entry.agreed || is_loss_accepted || (suspicion.is_none() && is_past_grace)
     };
     let withdraw: BTreeSet<EntityId> =
         missing.iter().filter(|(_, entry)| is_due(entry)).map(|(id, _)| *id).collect();
     missing.retain(|id, _| !withdraw.contains(id));
 
-    let (suspicion, suspect) = if has_repeated { (None, None) } else { (suspicion, suspect) };
-    let until = match (suspicion, &suspect) {
+    let (suspicion, suspect) = if is_loss_accepted { (None, None) } else { (suspicion, suspect) };
+    let withdrawn_after = match (suspicion, &suspect) {
         (Some(Suspicion::Emptied), _) => None,
         (Some(_), Some(suspect)) => Some(suspect.since.after(hold)),
         _ => missing.values().map(|entry| entry.since.after(grace)).min(),
@@ -155,30 +151,46 @@ fn judge(
     Verdict {
         withdraw,
         hold_new: suspicion == Some(Suspicion::Replaced),
-        waiting: waiting(answer, &missing, suspicion, until),
+        waiting: pending_withdrawals(answer, &missing, suspicion, withdrawn_after),
         memory: GuardState { missing, suspect },
     }
 }
 
+/// Returns the entries that a response lacks, each with one more absence than it had before.
+fn count_absences(
+    answer: &HarvestedEntries<'_>,
+    memory: &GuardState,
+    now: Timestamp,
+) -> BTreeMap<EntityId, MissingEntry> {
+    let newly_missing = MissingEntry { since: now, answers: 0, agreed: false };
+    let mut missing = BTreeMap::new();
+    for id in answer.kept.keys().filter(|id| !answer.entries.contains_key(id)) {
+        let mut entry = memory.missing.get(id).copied().unwrap_or(newly_missing);
+        entry.answers = entry.answers.saturating_add(1);
+        missing.insert(*id, entry);
+    }
+    missing
+}
+
 /// Returns the reason that the missing entries may be a mistake. Accepted withdrawals are ignored.
-fn suspicion(
+fn find_suspicion(
     answer: &HarvestedEntries<'_>,
     missing: &BTreeMap<EntityId, MissingEntry>,
 ) -> Option<Suspicion> {
-    let doubted = missing.iter().filter(|(_, entry)| !entry.agreed);
-    let doubted: Vec<EntityId> = doubted.map(|(id, _)| *id).collect();
-    if doubted.is_empty() {
+    let unaccepted = missing.iter().filter(|(_, entry)| !entry.agreed);
+    let unaccepted: Vec<EntityId> = unaccepted.map(|(id, _)| *id).collect();
+    if unaccepted.is_empty() {
         return None;
     }
 
-    let lost = datasets(doubted.iter().filter_map(|id| answer.kept.get(id)));
-    let before = datasets(answer.kept.values());
-    let after = datasets(answer.entries.values());
-    if answer.entries.is_empty() || (before > 0 && after == 0) {
+    let lost_datasets = count_datasets(unaccepted.iter().filter_map(|id| answer.kept.get(id)));
+    let datasets_before = count_datasets(answer.kept.values());
+    let datasets_after = count_datasets(answer.entries.values());
+    if answer.entries.is_empty() || (datasets_before > 0 && datasets_after == 0) {
         Some(Suspicion::Emptied)
-    } else if !is_suspicious(before, lost) {
+    } else if !is_suspicious(datasets_before, lost_datasets) {
         None
-    } else if answer.new_datasets.saturating_mul(2) >= lost {
+    } else if answer.new_datasets.saturating_mul(2) >= lost_datasets {
         Some(Suspicion::Replaced)
     } else {
         Some(Suspicion::Shrunk)
@@ -186,7 +198,7 @@ fn suspicion(
 }
 
 /// Returns the current loss, continuing `known` if the same entries are missing.
-fn suspect(
+fn continue_loss(
     missing: &BTreeMap<EntityId, MissingEntry>,
     known: Option<&SuspectedLoss>,
     now: Timestamp,
@@ -203,7 +215,7 @@ fn suspect(
     }
 }
 
-fn waiting(
+fn pending_withdrawals(
     answer: &HarvestedEntries<'_>,
     missing: &BTreeMap<EntityId, MissingEntry>,
     suspicion: Option<Suspicion>,
@@ -212,7 +224,7 @@ fn waiting(
     let since = missing.values().map(|entry| entry.since).min()?;
     Some(Waiting {
         records: missing.len() as u64,
-        datasets: datasets(missing.keys().filter_map(|id| answer.kept.get(id))),
+        datasets: count_datasets(missing.keys().filter_map(|id| answer.kept.get(id))),
         since,
         withdrawn_after: until,
         suspicion,
@@ -220,7 +232,7 @@ fn waiting(
     })
 }
 
-fn datasets<'a>(kinds: impl Iterator<Item = &'a RecordKind>) -> u64 {
+fn count_datasets<'a>(kinds: impl Iterator<Item = &'a RecordKind>) -> u64 {
     kinds.map(|kind| u64::from(*kind == RecordKind::Dataset)).sum()
 }
 

@@ -15,7 +15,10 @@ impl Scheduler {
     where
         E: From<SourceFault> + From<PublishError>,
     {
-        let names = self.publisher().blocking(|this| Ok(this.index().own_listed_names()?)).await?;
+        let names = self
+            .publisher()
+            .blocking(|publisher| Ok(publisher.index().own_listed_names()?))
+            .await?;
         if names.is_empty() {
             let hint = "if it is listed under another name, ask the lister to run `dela organisations confirm`";
             return Err(refused("no member lists your organisation's data", hint).into());

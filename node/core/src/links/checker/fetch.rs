@@ -103,17 +103,19 @@ impl LinkRequest {
 
         let address = &visit.address;
         let name = &visit.entry.wanted.file_name;
-        let mut failure = None;
+        // If the pages of an API cannot be joined, a plain download may still work.
+        let mut paging_failure = None;
         if let Some((api, format)) = joinable(address, name) {
             match visit.collect(Task::Pages(api, address.clone(), format), readers).await? {
                 failed @ (Ok(LinkContent::Failed(_))
-                | Err(FetchError::Status { status: 400..=406, .. })) => failure = Some(failed),
+                | Err(FetchError::Status { status: 400..=406, .. })) => {
+                    paging_failure = Some(failed);
+                }
                 collected => return Ok(collected),
             }
         }
 
         let request = Arc::clone(&visit);
-        let has_file = visit.entry.has_file();
         let (draft, document, links) = match on_detached_thread(move || request.download()).await? {
             Ok(Some(downloaded)) => downloaded,
             Ok(None) => return Ok(Ok(LinkContent::Same)),
@@ -121,25 +123,39 @@ impl LinkRequest {
         };
 
         // A server that returns only CSV cannot be paged. Its file is held as a possible part.
-        let is_csv = document.media_type.as_ref().is_some_and(|it| it.starts_with("text/csv"));
-        if let Some(failure) = failure
+        let is_csv = document
+            .media_type
+            .as_ref()
+            .is_some_and(|media_type| media_type.starts_with("text/csv"));
+        if let Some(paging_failure) = paging_failure
             && !(is_csv && is_paged(address))
         {
-            return Ok(failure);
+            return Ok(paging_failure);
         }
         if let Some(completed) = visit.complete(&draft, &document, &links, readers).await? {
             return Ok(completed);
         }
 
+        visit.classify((draft, document, links), &mut client).await
+    }
+
+    /// Decides what a download without further pages is: a file, a PxWeb table, or neither.
+    async fn classify(
+        &self,
+        (draft, document, links): Download,
+        client: &mut PxWebClient<'_>,
+    ) -> io::Result<Result<LinkContent, FetchError>> {
         let beginning = beginning(&draft)?;
-        // In place of a shared file, such content is held for review.
-        match ContentKind::from_file(draft.path())? {
-            kind if has_file || !kind.is_failure() => {}
-            ContentKind::ErrorDocument => {
-                let reason = "the server returned an error message instead of data";
-                return Ok(Ok(LinkContent::Failed(reason.to_owned())));
-            }
-            _ => return Ok(Ok(LinkContent::NoFile(document.validators))),
+        let kind = ContentKind::from_file(draft.path())?;
+        // In place of a shared file, an error page goes on and is held for review.
+        if kind.is_failure() && !self.entry.has_file() {
+            return Ok(Ok(match kind {
+                ContentKind::ErrorDocument => {
+                    let reason = "the server returned an error message instead of data";
+                    LinkContent::Failed(reason.to_owned())
+                }
+                _ => LinkContent::NoFile(document.validators),
+            }));
         }
         if let Err(error) = require_only_page(&links) {
             return Ok(Ok(LinkContent::Failed(error.to_string())));
@@ -148,9 +164,7 @@ impl LinkRequest {
             return client.unrecognised_table().await;
         }
 
-        let media_type = document.media_type.as_deref().unwrap_or_default();
-        let media_type = media_type.split(';').next().unwrap_or_default().trim().to_owned();
-        let media_type = Some(media_type).filter(|media_type| media_type.contains('/'));
+        let media_type = document.media_type.as_deref().and_then(bare_media_type);
         let received = on_detached_thread(move || Files::received(draft)).await?;
         let file =
             FetchedFile { received, media_type, validators: document.validators, joined: None };
@@ -201,14 +215,22 @@ impl LinkRequest {
     /// Makes one file of the rows that `write` collects, if it collects any.
     async fn join(
         self: &Arc<Self>,
-        write: impl FnOnce(&Self, Duration, &mut Spool) -> Result<Option<Collected>, CollectError>
+        collect_rows: impl FnOnce(
+            &Self,
+            Duration,
+            &mut Spool,
+        ) -> Result<Option<Collected>, CollectError>
         + Send
         + 'static,
     ) -> io::Result<Option<Result<LinkContent, FetchError>>> {
         let visit = Arc::clone(self);
-        let collect = move || {
+        let fetch_file = move || {
             let mut spool = Spool::new(&visit.files, visit.bytes_max, Progress::default())?;
-            let Some(table) = write(&visit, visit.pause / 10, &mut spool)? else { return Ok(None) };
+            // The host's other links wait meanwhile, so the pauses between pages are short.
+            let page_pause = visit.pause / 10;
+            let Some(table) = collect_rows(&visit, page_pause, &mut spool)? else {
+                return Ok(None);
+            };
             Ok(Some(FetchedFile {
                 received: spool.assemble(&table)?,
                 media_type: Some(table.media_type().to_owned()),
@@ -216,7 +238,7 @@ impl LinkRequest {
                 joined: Some(table.schema()),
             }))
         };
-        Ok(Some(match on_detached_thread(move || Ok(collect())).await? {
+        Ok(Some(match on_detached_thread(move || Ok(fetch_file())).await? {
             Ok(None) => return Ok(None),
             Ok(Some(file)) => Ok(LinkContent::File(Box::new(file))),
             Err(CollectError::Incomplete(reason)) => Ok(LinkContent::Failed(reason)),
@@ -243,6 +265,12 @@ impl LinkRequest {
             Answer::NotModified => None,
         }))
     }
+}
+
+/// Returns the media type in a `Content-Type` header without its parameters, if it is well formed.
+fn bare_media_type(content_type: &str) -> Option<String> {
+    let media_type = content_type.split(';').next()?.trim();
+    media_type.contains('/').then(|| media_type.to_owned())
 }
 
 /// Returns the beginning of a file, in lower case and without leading white space.

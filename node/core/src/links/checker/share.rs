@@ -40,10 +40,11 @@ pub(super) async fn share(
 ) -> Result<CheckOutcome, CommitError> {
     let FetchedFile { received, media_type, validators, joined } = fetched;
     let DeclaredLink { dataset, file_name: link_name, address, .. } = entry.wanted.clone();
-    let own = publisher.linked_file(dataset, &link_name, Some(received.file)).await?;
+    let linked_file = publisher.linked_file(dataset, &link_name, Some(received.file)).await?;
 
     let submitter = if entry.is_listed() { Submitter::ListedLink } else { Submitter::Link };
-    let mut options = EditionOptions::new(Some(dataset), &own.name, submitter, Language::English);
+    let mut options =
+        EditionOptions::new(Some(dataset), &linked_file.name, submitter, Language::English);
     options.origin = Origin::Link { name: link_name.clone() };
     options.media_type = media_type;
     options.is_paged = joined.is_none() && is_paged(&address);
@@ -51,12 +52,12 @@ pub(super) async fn share(
     options.is_public_link = is_public;
 
     let was_shared = entry.shared_at.is_some();
-    if was_shared && own.delivered == Some(received.file) {
-        if let Some(held) = own.held {
-            publisher.discard_held(dataset, &own.name, held).await?;
+    if was_shared && linked_file.delivered == Some(received.file) {
+        if let Some(held) = linked_file.held {
+            publisher.discard_held(dataset, &linked_file.name, held).await?;
         }
         // Earlier releases shared a page without marking it.
-        if options.is_paged && own.owner == FileOwner::Link {
+        if options.is_paged && linked_file.owner == FileOwner::Link {
             publisher.commit(publisher.prepare(EditionSource::Current, options).await?).await?;
         }
         return Ok(CheckOutcome::Unchanged(Some(validators)));
@@ -66,7 +67,7 @@ pub(super) async fn share(
         return Ok(CheckOutcome::Early);
     }
 
-    if let Some(former) = continued_file(publisher, entry, &own).await? {
+    if let Some(former) = continued_file(publisher, entry, &linked_file).await? {
         options.name.clone_from(&link_name);
         options.file.replaces = Some(former);
     }
@@ -78,14 +79,12 @@ pub(super) async fn share(
         let reason = format!("the file is not copied: {}", finding.message.english);
         return Ok(CheckOutcome::Other(LinkState::Sensitive, Some(reason), validators));
     }
-    let concerns = plan
-        .concerns()
-        .into_iter()
-        .map(|concern| concern.finding(&name, Language::English).message);
-    let warning = entry
-        .is_listed()
-        .then(|| concerns.collect::<Vec<_>>().join(" "))
-        .filter(|text| !text.is_empty());
+    // A listed file is shared despite its concerns, which become a warning.
+    let concerns = plan.concerns().into_iter();
+    let findings = concerns.map(|concern| concern.finding(&name, Language::English).message);
+    let warning =
+        if entry.is_listed() { findings.collect::<Vec<_>>().join(" ") } else { String::new() };
+    let warning = (!warning.is_empty()).then_some(warning);
     plan.verdict()?;
 
     // Half of the room is for earlier editions.
@@ -95,7 +94,7 @@ pub(super) async fn share(
     if entry.former.is_some() {
         links.refresh();
     }
-    let bytes = publisher.blocking(move |this| Ok(this.bytes_of(dataset, &name))).await?;
+    let bytes = publisher.blocking(move |publisher| Ok(publisher.bytes_of(dataset, &name))).await?;
     Ok(CheckOutcome::Shared(SharedLinkFile { is_new, bytes, validators, warning }))
 }
 
@@ -103,7 +102,7 @@ pub(super) async fn share(
 async fn continued_file(
     publisher: &Publisher,
     entry: &LinkEntry,
-    own: &LinkedFile,
+    linked_file: &LinkedFile,
 ) -> Result<Option<String>, PublishError> {
     let Some(former) = &entry.former else { return Ok(None) };
     if entry.shared_at.is_some() || !former.continues || former.name == entry.wanted.file_name {
@@ -112,7 +111,7 @@ async fn continued_file(
 
     let earlier = publisher.linked_file(entry.wanted.dataset, &former.name, None).await?;
     // A held first file has already made the earlier file its own.
-    let has_no_other = own.owner == FileOwner::Nobody || own.name == earlier.name;
+    let has_no_other = linked_file.owner == FileOwner::Nobody || linked_file.name == earlier.name;
     Ok((earlier.owner == FileOwner::Link && has_no_other).then_some(earlier.name))
 }
 

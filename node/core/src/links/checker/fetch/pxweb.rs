@@ -54,6 +54,17 @@ pub(crate) enum NoTableCause {
 }
 
 impl NoTableCause {
+    /// Classifies a response that is not the description of a table.
+    fn of_response(response: &Draft) -> io::Result<Self> {
+        let kind = ContentKind::from_file(response.path())?;
+        let is_json_list = beginning(response)?.starts_with('[');
+        Ok(match kind {
+            _ if is_json_list => Self::Folder,
+            ContentKind::Empty | ContentKind::WebPage => Self::WebPage,
+            _ => Self::Other,
+        })
+    }
+
     pub(crate) const fn message(self) -> &'static str {
         match self {
             Self::Folder => "the URL is a folder of a PxWeb database, not a table",
@@ -93,6 +104,7 @@ impl<'a> PxWebClient<'a> {
         }
         let content = self.describe_and_query(&config).await;
         let LinkRequest { links, entry, now, .. } = &*self.visit;
+        // The host rests for as long as its rate limit demands for all these requests.
         if !self.interval.is_zero() {
             links.rest(entry.host(), now.after(self.interval.saturating_mul(self.requests)));
         }
@@ -139,6 +151,7 @@ impl<'a> PxWebClient<'a> {
             Ok(description) => description,
             Err(error) => return Ok(Err(error)),
         };
+        // The hash of the description stands in for a validator of the table.
         let etag = Some(blake3::hash(&fs::read(description.path())?).to_hex().to_string());
         let validators = Validators { etag, last_modified: None };
         if self.visit.known.as_ref() == Some(&validators) {
@@ -148,13 +161,7 @@ impl<'a> PxWebClient<'a> {
         let task = StatisticsTask::CountingQueries;
         let Some(mut queries) = self.parse::<Vec<String>>(task, &[description.path()]).await?
         else {
-            let kind = ContentKind::from_file(description.path())?;
-            let is_page = matches!(kind, ContentKind::Empty | ContentKind::WebPage);
-            return Ok(Ok(LinkContent::NoTable(match beginning(&description)? {
-                text if text.starts_with('[') => NoTableCause::Folder,
-                _ if is_page => NoTableCause::WebPage,
-                _ => NoTableCause::Other,
-            })));
+            return Ok(Ok(LinkContent::NoTable(NoTableCause::of_response(&description)?)));
         };
 
         let limits = match self.limits(config).await? {
@@ -164,10 +171,38 @@ impl<'a> PxWebClient<'a> {
         if !limits.can_list_omitted_values() {
             queries.clear();
         }
+        let counts = match self.count_values(&numbers, &description, queries).await? {
+            Ok(counts) => counts,
+            Err(error) => return Ok(Err(error)),
+        };
 
+        let cells_max = limits.cells_max().map_or(CELLS_USUAL, |cells| cells.min(CELLS_MAX));
+        let selection = TableSelection { cells_max, counts };
+        let received = self.fetch_numbers(&numbers, &description, selection).await?;
+        Ok(received.map(|received| match received {
+            Some(received) => {
+                let media_type = Some(PC_AXIS.to_owned());
+                LinkContent::File(Box::new(FetchedFile {
+                    received,
+                    media_type,
+                    validators,
+                    joined: None,
+                }))
+            }
+            None => LinkContent::NoTable(NoTableCause::NoNumbers),
+        }))
+    }
+
+    /// Sends the queries that count the values which a description omits. A refused one has no count.
+    async fn count_values(
+        &mut self,
+        address: &str,
+        description: &Draft,
+        queries: Vec<String>,
+    ) -> io::Result<Result<Vec<Option<usize>>, FetchError>> {
         let mut counts = Vec::new();
         for (index, query) in queries.into_iter().enumerate() {
-            counts.push(match self.request(&numbers, Some(query)).await? {
+            counts.push(match self.request(address, Some(query)).await? {
                 Ok(response) => {
                     let documents = [description.path(), response.path()];
                     self.parse::<usize>(StatisticsTask::Count(index), &documents).await?
@@ -176,35 +211,32 @@ impl<'a> PxWebClient<'a> {
                 Err(error) => return Ok(Err(error)),
             });
         }
+        Ok(Ok(counts))
+    }
 
-        let cells_max = limits.cells_max().map_or(CELLS_USUAL, |cells| cells.min(CELLS_MAX));
-        let selection = TableSelection { cells_max, counts };
-        let media_type = Some(PC_AXIS.to_owned());
-        let content = |received| {
-            LinkContent::File(Box::new(FetchedFile {
-                received,
-                media_type,
-                validators,
-                joined: None,
-            }))
-        };
+    /// Fetches the whole table in blocks if it needs a few requests, and otherwise what one request gives.
+    async fn fetch_numbers(
+        &mut self,
+        address: &str,
+        description: &Draft,
+        selection: TableSelection,
+    ) -> io::Result<Result<Option<Received>, FetchError>> {
+        let task = StatisticsTask::Cells(selection.clone());
+        let table_cells = self.parse::<u64>(task, &[description.path()]).await?;
+        let cells_in_blocks_max = CELLS_MAX.min(selection.cells_max * u64::from(BLOCKS_MAX));
+        let needs_blocks = table_cells
+            .is_some_and(|cells| cells > selection.cells_max && cells <= cells_in_blocks_max);
 
-        let cells = self
-            .parse::<u64>(StatisticsTask::Cells(selection.clone()), &[description.path()])
-            .await?;
-        let divisible = cells_max + 1..=CELLS_MAX.min(cells_max * u64::from(BLOCKS_MAX));
-        if cells.is_some_and(|cells| divisible.contains(&cells)) && self.interval <= PAUSE_MAX {
+        if needs_blocks && self.interval <= PAUSE_MAX {
             let task = pxweb_task(&self.visit.address, BLOCKS_MAX.into(), None);
             match self.visit.collect(task, self.readers).await? {
-                Ok(LinkContent::File(file)) => return Ok(Ok(content(file.received))),
+                Ok(LinkContent::File(file)) => return Ok(Ok(Some(file.received))),
                 Err(error) if error.may_pass() => return Ok(Err(error)),
                 // A part that is marked as such is better than no table.
                 _ => {}
             }
         }
-
-        let file = self.query(&numbers, &description, selection).await?;
-        Ok(file.map(|file| file.map_or(LinkContent::NoTable(NoTableCause::NoNumbers), content)))
+        self.query(address, description, selection).await
     }
 
     /// Requests the numbers, and fewer of them for as long as the server refuses.
@@ -214,16 +246,19 @@ impl<'a> PxWebClient<'a> {
         description: &Draft,
         largest: TableSelection,
     ) -> io::Result<Result<Option<Received>, FetchError>> {
-        let TableSelection { cells_max: most, counts } = largest;
+        let TableSelection { cells_max: largest_cells_max, counts } = largest;
         let mut refused: Option<(String, FetchError)> = None;
-        for cells_max in [most].into_iter().chain(CELL_STEPS.map(|cells| cells.min(most))) {
+        for cells_max in [largest_cells_max]
+            .into_iter()
+            .chain(CELL_STEPS.map(|cells| cells.min(largest_cells_max)))
+        {
             let selection = TableSelection { cells_max, counts: counts.clone() };
             let task = StatisticsTask::Query(selection.clone());
             let Some(query) = self.parse::<String>(task, &[description.path()]).await? else {
                 return Ok(Ok(None));
             };
             // A lower limit may give the same query, which the server has just refused.
-            if refused.as_ref().is_some_and(|(before, _)| *before == query) {
+            if refused.as_ref().is_some_and(|(refused_query, _)| *refused_query == query) {
                 continue;
             }
             match self.request(address, Some(query.clone())).await? {

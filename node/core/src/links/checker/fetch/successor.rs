@@ -16,10 +16,11 @@ use dela_catalogue::cause::FetchCause;
 use dela_catalogue::cause::from_message::fetch_cause;
 use dela_catalogue::fetch::FetchError;
 use dela_catalogue::vocabulary::PxWebRoute;
+use dela_files::Draft;
 use dela_tables::pxweb::{Leads, Likeness, ServerLimits};
 
 use super::pxweb::{NoTableCause, PxWebClient};
-use super::{LinkContent, on_detached_thread};
+use super::{LinkContent, LinkRequest, on_detached_thread};
 use crate::links::closed::Successor;
 use crate::sandbox::{StatisticsTask, TableHints};
 
@@ -32,36 +33,20 @@ pub(super) async fn record_if_closed(
     client: &mut PxWebClient<'_>,
     content: &Result<LinkContent, FetchError>,
 ) -> io::Result<()> {
-    let has_failed = match content {
-        Ok(LinkContent::NoTable(cause)) => *cause != NoTableCause::Folder,
-        Ok(_) | Err(FetchError::Status { status: 429, .. }) => false,
-        // A closed server may fail for `robots.txt` too.
-        Err(error @ FetchError::Refused { .. }) => {
-            fetch_cause(error) == Some(FetchCause::RulesUnknown)
-        }
-        Err(error) => matches!(error, FetchError::Status { .. } | FetchError::Unreachable { .. }),
-    };
-
     let visit = Arc::clone(&client.visit);
     let Some(route) = PxWebRoute::of(&visit.address) else { return Ok(()) };
-    if !has_failed || !visit.entry.is_search_due(visit.now) {
+    if !suggests_closed_api(content) || !visit.entry.is_search_due(visit.now) {
         return Ok(());
     }
 
-    let empty = visit.files.draft();
-    drop(File::create(empty.path())?);
-    let stored = visit.delivered.and_then(|file| visit.files.find(&file));
-    let files = visit.files.clone();
-    let last =
-        crate::tasks::blocking(move || stored.map(|path| files.plain_copy(&path)).transpose())
-            .await?;
+    let last_edition = copy_last_edition(&visit).await?;
 
     let wanted = &visit.entry.wanted;
     let mut ids = wanted.identifiers.clone();
     ids.push(route.table_name());
     let mut search = Search {
         client,
-        last_file: last.as_ref().unwrap_or(&empty).path(),
+        last_file: last_edition.path(),
         hints: TableHints { title: wanted.title.clone(), ids },
         language: route.language(),
         best: None,
@@ -79,6 +64,30 @@ pub(super) async fn record_if_closed(
         links.update(&id, |entry| entry.record_search(best, is_incomplete, now))
     })
     .await
+}
+
+fn suggests_closed_api(content: &Result<LinkContent, FetchError>) -> bool {
+    match content {
+        Ok(LinkContent::NoTable(cause)) => *cause != NoTableCause::Folder,
+        Ok(_) | Err(FetchError::Status { status: 429, .. }) => false,
+        // A closed server may fail for `robots.txt` too.
+        Err(error @ FetchError::Refused { .. }) => {
+            fetch_cause(error) == Some(FetchCause::RulesUnknown)
+        }
+        Err(error) => matches!(error, FetchError::Status { .. } | FetchError::Unreachable { .. }),
+    }
+}
+
+/// Returns a temporary copy of the link's last edition, or an empty file if it has none.
+async fn copy_last_edition(visit: &LinkRequest) -> io::Result<Draft> {
+    let empty = visit.files.draft();
+    drop(File::create(empty.path())?);
+
+    let stored = visit.delivered.and_then(|file| visit.files.find(&file));
+    let files = visit.files.clone();
+    let copy =
+        crate::tasks::blocking(move || stored.map(|path| files.plain_copy(&path)).transpose());
+    Ok(copy.await?.unwrap_or(empty))
 }
 
 /// The search for one table.
@@ -136,7 +145,8 @@ impl Search<'_, '_> {
                     self.is_incomplete = error.may_pass();
                     // A server without a search, tables or limits of its own is taken not to have
                     // version 2.
-                    if !self.is_incomplete && !has_tables && limits == ServerLimits::default() {
+                    let shows_version_2 = has_tables || limits != ServerLimits::default();
+                    if !self.is_incomplete && !shows_version_2 {
                         visit.links.mark_server_absent(&config);
                     }
                     break;
@@ -156,10 +166,11 @@ impl Search<'_, '_> {
         let language = self.language;
         let mut exists = false;
         for id in ids {
-            if self.is_over()
-                || compared.len() >= COMPARED_MAX
-                || !compared.insert(id.to_lowercase())
-            {
+            if self.is_over() || compared.len() >= COMPARED_MAX {
+                break;
+            }
+            let is_new = compared.insert(id.to_lowercase());
+            if !is_new {
                 continue;
             }
 
