@@ -26,7 +26,7 @@ use tokio::sync::{Mutex, Semaphore};
 use self::claims::Claims;
 use self::client_auth::ClientAuth;
 use self::discovery::{Metadata, unavailable};
-use self::error::shown;
+use self::error::shorten_for_message;
 use self::state::States;
 use self::token_response::IssuedTokens;
 use crate::fetch::{OutboundSettings, ProviderClient};
@@ -204,19 +204,9 @@ impl Provider {
         let pending = self.states.redeem(browser, &response.state, now)?;
         let metadata = self.metadata(DISCOVERY_MAX_AGE).await?;
 
-        let expected = self.issuer.as_str();
-        match response.issuer.as_deref() {
-            Some(found) if found != expected => {
-                let reason = format!("the `iss` parameter is {}, not {expected}", shown(found));
-                return Err(SignInError::WrongIssuer(reason));
-            }
-            None if metadata.additional_metadata().sends_issuer && response.error.is_none() => {
-                return Err(SignInError::WrongIssuer("the `iss` parameter is missing".to_owned()));
-            }
-            _ => {}
-        }
+        self.require_own_issuer(&response, &metadata)?;
         if let Some(error) = &response.error {
-            return Err(SignInError::Denied(shown(error)));
+            return Err(SignInError::Denied(shorten_for_message(error)));
         }
 
         let IssuedTokens { id_token: token, access_token } =
@@ -229,6 +219,28 @@ impl Provider {
             verified => verified,
         };
         self.authorise(claims?, &metadata, access_token.as_ref()).await
+    }
+
+    /// Checks the `iss` parameter of a response, which is required if the provider advertises it.
+    fn require_own_issuer(
+        &self,
+        response: &AuthorizationResponse,
+        metadata: &Metadata,
+    ) -> Result<(), SignInError> {
+        let expected = self.issuer.as_str();
+        match response.issuer.as_deref() {
+            Some(found) if found != expected => {
+                let reason = format!(
+                    "the `iss` parameter is {}, not {expected}",
+                    shorten_for_message(found)
+                );
+                Err(SignInError::WrongIssuer(reason))
+            }
+            None if metadata.additional_metadata().sends_issuer && response.error.is_none() => {
+                Err(SignInError::WrongIssuer("the `iss` parameter is missing".to_owned()))
+            }
+            _ => Ok(()),
+        }
     }
 
     /// Finds the name and role in an ID token's claims, or else at the userinfo endpoint.
@@ -244,11 +256,11 @@ impl Provider {
         }
 
         let lacks_groups = claims::find(&claims, &settings.groups_claim).is_none();
-        let mut note = String::new();
+        let mut userinfo_failure = String::new();
         if lacks_groups || claims::find(&claims, &settings.name_claim).is_none() {
             match self.userinfo(metadata, access_token).await {
-                Ok(more) if more.get("sub") == claims.get("sub") => {
-                    claims::merge(&mut claims, more);
+                Ok(userinfo) if userinfo.get("sub") == claims.get("sub") => {
+                    claims::merge(&mut claims, userinfo);
                 }
                 Ok(_) => {
                     let reason = "the userinfo endpoint describes another subject";
@@ -257,14 +269,16 @@ impl Provider {
                 // Without the groups no role can be found, whereas a missing name need not stop the
                 // sign-in.
                 Err(error @ SignInError::Unavailable(_)) if lacks_groups => return Err(error),
-                Err(error) => note = format!("; {error}"),
+                Err(error) => userinfo_failure = format!("; {error}"),
             }
         }
 
         let who = claims::person(&claims, settings)?;
         match claims::role(&claims, settings) {
             Ok(role) => Ok(TokenHolder { name: who, role }),
-            Err(reason) => Err(SignInError::NoRole { who, reason: format!("{reason}{note}") }),
+            Err(reason) => {
+                Err(SignInError::NoRole { who, reason: format!("{reason}{userinfo_failure}") })
+            }
         }
     }
 
@@ -310,6 +324,7 @@ impl Provider {
             ClientAuthMethod::ClientSecretPost => AuthType::RequestBody,
         });
         self.request(move |http| {
+            // The library refuses some valid responses, so the response is read here as it passes.
             let issued = Cell::new(None);
             let send = |request: HttpRequest| {
                 discovery::send(http, request, REQUEST_TIMEOUT)

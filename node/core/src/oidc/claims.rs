@@ -3,7 +3,7 @@
 use dela_protocol::api::Role;
 use serde_json::{Map, Value};
 
-use super::{OidcSettings, SignInError, shown};
+use super::{OidcSettings, SignInError, shorten_for_message};
 use crate::identity::actor::{Actor, clean_name};
 
 /// The claims that name a person if the configured one is missing, the most readable first. AD FS
@@ -47,8 +47,8 @@ pub(super) fn has_overage(claims: &Claims, settings: &OidcSettings) -> bool {
 
 /// Returns the person's name and subject, in the form of the audit log.
 pub(super) fn person(claims: &Claims, settings: &OidcSettings) -> Result<String, SignInError> {
-    let text = |claim: &str| find(claims, claim).and_then(Value::as_str);
-    let subject = text("sub").filter(|subject| {
+    let text_of = |claim: &str| find(claims, claim).and_then(Value::as_str);
+    let subject = text_of("sub").filter(|subject| {
         (1..=SUBJECT_BYTES_MAX).contains(&subject.len())
             && subject.bytes().all(|byte| byte.is_ascii_graphic() || byte == b' ')
     });
@@ -56,8 +56,8 @@ pub(super) fn person(claims: &Claims, settings: &OidcSettings) -> Result<String,
         SignInError::InvalidToken("its subject is not 1 to 255 ASCII characters".to_owned())
     })?;
 
-    let sources = [settings.name_claim.as_str()].into_iter().chain(OTHER_NAME_CLAIMS);
-    let name = sources.filter_map(text).map(clean_name).find(|name| !name.is_empty());
+    let name_claims = [settings.name_claim.as_str()].into_iter().chain(OTHER_NAME_CLAIMS);
+    let name = name_claims.filter_map(text_of).map(clean_name).find(|name| !name.is_empty());
     Ok(Actor::Person { name: &name.unwrap_or_default(), subject }.to_string())
 }
 
@@ -70,7 +70,7 @@ pub(super) fn role(claims: &Claims, settings: &OidcSettings) -> Result<Role, Str
         Some(_) => return Err(format!("the claim `{claim}` is not a string or a list")),
         None => {
             let names: Vec<&str> = claims.keys().map(String::as_str).collect();
-            let names = shown(&names.join(", "));
+            let names = shorten_for_message(&names.join(", "));
             return Err(format!("the provider sent no claim `{claim}`; it sent {names}"));
         }
     };
@@ -78,7 +78,7 @@ pub(super) fn role(claims: &Claims, settings: &OidcSettings) -> Result<Role, Str
     let is_member =
         |role: &Role| settings.groups(*role).iter().any(|group| groups.contains(&group.as_str()));
     Role::ALL.into_iter().rev().find(is_member).ok_or_else(|| {
-        let groups = shown(&groups.join(", "));
+        let groups = shorten_for_message(&groups.join(", "));
         format!("no group in the claim `{claim}` is mapped to a role; it has [{groups}]")
     })
 }

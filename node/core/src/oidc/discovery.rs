@@ -17,7 +17,7 @@ use openidconnect::{
 use serde::{Deserialize, Serialize};
 
 use super::settings::is_secure;
-use super::{SignInError, shown};
+use super::{SignInError, shorten_for_message};
 use crate::fetch::{ProviderClient, ProviderRequestError};
 
 /// The timeout for the metadata and for the keys. Both are static, and a person is waiting.
@@ -85,7 +85,10 @@ pub(super) fn send(
 ) -> Result<HttpResponse, ProviderRequestError> {
     let url = request.uri().to_string();
     if !Url::parse(&url).is_ok_and(|url| is_secure(&url)) {
-        return Err(ProviderRequestError(format!("{} does not use HTTPS", shown(&url))));
+        return Err(ProviderRequestError(format!(
+            "{} does not use HTTPS",
+            shorten_for_message(&url)
+        )));
     }
     http.send(request, timeout)
 }
@@ -99,5 +102,5 @@ pub(super) fn unavailable(error: &dyn Error) -> SignInError {
 pub(super) fn with_causes(error: &dyn Error) -> String {
     let chain = std::iter::successors(Some(error), |error| (*error).source());
     let messages: Vec<String> = chain.map(ToString::to_string).collect();
-    shown(&messages.join(": "))
+    shorten_for_message(&messages.join(": "))
 }

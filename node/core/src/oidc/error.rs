@@ -102,7 +102,7 @@ pub enum SignInError {
 }
 
 /// Shortens a text from outside, and puts it on one line.
-pub(super) fn shown(text: &str) -> String {
+pub(super) fn shorten_for_message(text: &str) -> String {
     let mut chars = text.chars().map(|c| if c.is_control() { ' ' } else { c });
     let start: String = chars.by_ref().take(SHOWN_CHARS_MAX).collect();
     if chars.next().is_some() { format!("{start}…") } else { start }

@@ -20,7 +20,7 @@ use serde_json::Value;
 
 use super::claims::Claims;
 use super::discovery::{Metadata, with_causes};
-use super::{SignInError, shown};
+use super::{SignInError, shorten_for_message};
 
 /// How far the clocks of the node and the provider may differ.
 const CLOCK_SKEW_MAX: Duration = Duration::from_secs(2 * 60);
@@ -62,13 +62,7 @@ pub(super) fn verify(
     verify_signature(&decode::<Header>(header)?, signed, signature, metadata)
         .map_err(|error| SignInError::BadSignature(with_causes(&error)))?;
 
-    let mut checked = claims.clone();
-    checked.retain(|name, _| CHECKED_CLAIMS.contains(&name.as_str()));
-    let checked = BASE64URL_NOPAD.encode(Value::Object(checked).to_string().as_bytes());
-    let token = format!("{header}.{checked}.{signature}")
-        .parse::<CoreIdToken>()
-        .map_err(|error| SignInError::InvalidToken(with_causes(&error)))?;
-
+    let token = with_checked_claims_only(header, &claims, signature)?;
     let earliest =
         UNIX_EPOCH + Duration::from_millis(now.as_millis()).saturating_sub(CLOCK_SKEW_MAX);
     let issuer = metadata.issuer().clone();
@@ -91,13 +85,30 @@ pub(super) fn verify(
         return Err(SignInError::WrongAudience(reason.to_owned()));
     }
 
-    let latest = Duration::from_millis(now.after(CLOCK_SKEW_MAX).as_millis()).as_secs_f64();
-    let is_ahead =
-        |claim: &str| claims.get(claim).and_then(Value::as_f64).is_some_and(|time| time > latest);
-    if is_ahead("iat") || is_ahead("nbf") {
+    if is_dated_in_future(&claims, now) {
         return Err(SignInError::NotYetValid);
     }
     Ok(claims)
+}
+
+/// Returns a token without the claims that the library does not check, and may be unable to parse.
+fn with_checked_claims_only(
+    header: &str,
+    claims: &Claims,
+    signature: &str,
+) -> Result<CoreIdToken, SignInError> {
+    let mut checked = claims.clone();
+    checked.retain(|name, _| CHECKED_CLAIMS.contains(&name.as_str()));
+    let payload = BASE64URL_NOPAD.encode(Value::Object(checked).to_string().as_bytes());
+    let token = format!("{header}.{payload}.{signature}").parse();
+    token.map_err(|error| SignInError::InvalidToken(with_causes(&error)))
+}
+
+fn is_dated_in_future(claims: &Claims, now: Timestamp) -> bool {
+    let latest = Duration::from_millis(now.after(CLOCK_SKEW_MAX).as_millis()).as_secs_f64();
+    let is_ahead =
+        |claim: &str| claims.get(claim).and_then(Value::as_f64).is_some_and(|time| time > latest);
+    is_ahead("iat") || is_ahead("nbf")
 }
 
 /// Verifies that one of the provider's keys has signed the text `signed`.
@@ -116,8 +127,9 @@ fn verify_signature(
     }
     let mut result = Err(SignatureVerificationError::NoMatchingKey);
     for key in metadata.jwks().keys() {
-        let id = key.key_id().map(|id| id.as_str());
-        if result.is_err() && (header.kid.is_none() || header.kid.as_deref() == id) {
+        let key_id = key.key_id().map(|id| id.as_str());
+        let is_candidate = header.kid.is_none() || header.kid.as_deref() == key_id;
+        if is_candidate && result.is_err() {
             // This also checks that the key's type, use and algorithm fit.
             result = key.verify_signature(&header.alg, signed.as_bytes(), &signature);
         }
@@ -139,8 +151,12 @@ fn refusal(error: &ClaimsVerificationError) -> SignInError {
     match error {
         ClaimsVerificationError::Expired(_) => SignInError::ExpiredToken,
         ClaimsVerificationError::InvalidNonce(_) => SignInError::WrongNonce,
-        ClaimsVerificationError::InvalidAudience(why) => SignInError::WrongAudience(shown(why)),
-        ClaimsVerificationError::InvalidIssuer(why) => SignInError::WrongIssuer(shown(why)),
+        ClaimsVerificationError::InvalidAudience(why) => {
+            SignInError::WrongAudience(shorten_for_message(why))
+        }
+        ClaimsVerificationError::InvalidIssuer(why) => {
+            SignInError::WrongIssuer(shorten_for_message(why))
+        }
         other => SignInError::InvalidToken(with_causes(other)),
     }
 }

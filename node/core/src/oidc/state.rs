@@ -76,6 +76,7 @@ impl States {
             return Err(SignInError::UnknownState);
         }
 
+        // The body is `ID.MILLISECONDS.PAGE`.
         let issued_at = body.split('.').nth(1).and_then(|millis| millis.parse().ok());
         if now.since(Timestamp::from_millis(issued_at.unwrap_or_default())) >= STATE_LIFETIME {
             return Err(SignInError::ExpiredState);

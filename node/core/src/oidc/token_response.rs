@@ -7,7 +7,7 @@ use openidconnect::http::StatusCode;
 use openidconnect::{AccessToken, HttpResponse};
 use serde_json::Value;
 
-use super::{SignInError, shown};
+use super::{SignInError, shorten_for_message};
 
 /// The errors that concern the client and not the code. Keycloak sends the second for a wrong
 /// secret.
@@ -28,8 +28,8 @@ pub(super) fn read(response: &HttpResponse) -> Result<IssuedTokens, SignInError>
     let text = |name: &str| body.get(name)?.as_str().filter(|text| !text.is_empty());
     let error = text("error");
     let reason = match (error, text("error_description")) {
-        (Some(error), Some(description)) => shown(&format!("{error}: {description}")),
-        (Some(error), None) => shown(error),
+        (Some(error), Some(description)) => shorten_for_message(&format!("{error}: {description}")),
+        (Some(error), None) => shorten_for_message(error),
         (None, _) => format!("its token endpoint returned {status} and no tokens"),
     };
 

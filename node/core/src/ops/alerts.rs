@@ -44,8 +44,8 @@ pub struct Alerts {
 impl Alerts {
     /// Recomputes the alerts, and logs those that start or end.
     pub fn update(&mut self, found: &Findings, now: Timestamp) {
-        let twin = if self.is_held_for_twin { Some(held_for_twin()) } else { identity(found) };
-        let alerts = [clock(found), disk(found), twin, agencies(found, now)];
+        let twin = if self.is_held_for_twin { Some(held_for_twin()) } else { twin_alert(found) };
+        let alerts = [clock_alert(found), disk_alert(found), twin, agency_limit_alert(found, now)];
 
         let mut current = Vec::new();
         for (kind, message, hint) in alerts.into_iter().flatten() {
@@ -78,7 +78,7 @@ impl Alerts {
 
 type DetectedAlert = (TroubleKind, String, String);
 
-fn clock(found: &Findings) -> Option<DetectedAlert> {
+fn clock_alert(found: &Findings) -> Option<DetectedAlert> {
     let clock = found.reflection.clock.filter(|clock| clock.off() >= CLOCK_SET_BACK)?;
     let consequence = match clock {
         _ if !is_cut_off(clock) => "new records get the wrong date",
@@ -109,19 +109,19 @@ pub fn refusal(reflection: &Reflection) -> Option<String> {
     })
 }
 
-fn disk(found: &Findings) -> Option<DetectedAlert> {
+fn disk_alert(found: &Findings) -> Option<DetectedAlert> {
     let DiskSpace::Short { free, wanted } = found.room else { return None };
-    let mega = |bytes: u64| bytes / (1024 * 1024);
+    let megabytes = |bytes: u64| bytes / (1024 * 1024);
     let message = format!(
         "the disk has {} MB free, and the node does not replicate other agencies' records below \
          {} MB",
-        mega(free),
-        mega(wanted)
+        megabytes(free),
+        megabytes(wanted)
     );
     Some((TroubleKind::Disk, message, HINT_DISK.to_owned()))
 }
 
-fn identity(found: &Findings) -> Option<DetectedAlert> {
+fn twin_alert(found: &Findings) -> Option<DetectedAlert> {
     let message = "a second node is running with this node's identity, so records published on \
                    either may reach no other node";
     let hint = "stop the copy, but keep its data folder: records published there may exist \
@@ -135,9 +135,12 @@ fn held_for_twin() -> DetectedAlert {
     (TroubleKind::Identity, HELD_FOR_TWIN.to_owned(), hint.to_owned())
 }
 
-fn agencies(found: &Findings, now: Timestamp) -> Option<DetectedAlert> {
+fn agency_limit_alert(found: &Findings, now: Timestamp) -> Option<DetectedAlert> {
     let TurnedAway { times, last_at } = found.turned_away;
-    last_at.filter(|at| now.since(*at) < TURNED_AWAY_FOR)?;
+    if now.since(last_at?) >= TURNED_AWAY_FOR {
+        return None;
+    }
+
     let message = format!(
         "the agency limit is reached and new agencies were rejected ({times} times): somebody is \
          probably generating fake agencies"

@@ -193,12 +193,12 @@ impl DiskMeter {
 
 fn measure(data: &Path) -> DiskUsage {
     let mut walk = Walk::default();
-    let mut names = walk.unless_failed(data, list_folder(data)).unwrap_or_default();
-    names.extend(data_folder::replaced_contents(data));
-    names.sort_by_key(|path| Content::of(path));
+    let mut top_paths = walk.unless_failed(data, list_folder(data)).unwrap_or_default();
+    top_paths.extend(data_folder::replaced_contents(data));
+    top_paths.sort_by_key(|path| Content::of(path));
 
     let mut bytes = BTreeMap::new();
-    for path in names {
+    for path in top_paths {
         let content = Content::of(&path);
         // The node's large folders may be links to other volumes. No other link is followed.
         let metadata =

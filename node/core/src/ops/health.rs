@@ -149,12 +149,13 @@ impl Survey {
 
     /// Returns the check of a part that has problems, with the worst one first.
     fn summary(&self, part: &str) -> Option<HealthCheck> {
-        let all = self.found.iter().chain(&self.advice).map(Problem::view);
-        let mut found: Vec<_> = all.filter(|problem| part_of(problem) == Some(part)).collect();
-        found.sort_by_key(|problem| Reverse(problem.state));
-        let worst = found.first()?;
+        let all_problems = self.found.iter().chain(&self.advice).map(Problem::view);
+        let mut problems: Vec<_> =
+            all_problems.filter(|problem| part_of(problem) == Some(part)).collect();
+        problems.sort_by_key(|problem| Reverse(problem.state));
+        let worst = problems.first()?;
 
-        let mut causes: Vec<&str> = found.iter().map(|problem| problem.cause.as_str()).collect();
+        let mut causes: Vec<&str> = problems.iter().map(|problem| problem.cause.as_str()).collect();
         causes.dedup();
         if causes.len() > CAUSES_MAX {
             causes.truncate(CAUSES_MAX);
@@ -209,7 +210,7 @@ impl Localiser {
     /// Formats a duration in its largest unit.
     pub(crate) fn ago(self, time: Duration) -> String {
         let seconds = time.as_secs();
-        let (count, (singular, plural), english) = match seconds {
+        let (count, (swedish_singular, swedish_plural), english) = match seconds {
             0..60 => (seconds, ("sekund", "sekunder"), "second"),
             60..3_600 => (seconds / 60, ("minut", "minuter"), "minute"),
             3_600..DAY => (seconds / 3_600, ("timme", "timmar"), "hour"),
@@ -217,7 +218,7 @@ impl Localiser {
         };
         let is_one = count == 1;
         self.of(
-            format!("{count} {}", if is_one { singular } else { plural }),
+            format!("{count} {}", if is_one { swedish_singular } else { swedish_plural }),
             format!("{count} {english}{}", if is_one { "" } else { "s" }),
         )
     }

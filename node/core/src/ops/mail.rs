@@ -74,7 +74,8 @@ impl Mailer {
         outbound: &Outbound,
     ) -> Result<Option<Self>, String> {
         let connect = |timeout| settings.transport(data, site, outbound, timeout);
-        let Some((transport, test_transport)) = connect(REPLY_TIMEOUT)?.zip(connect(TEST_TIMEOUT)?)
+        let (Some(transport), Some(test_transport)) =
+            (connect(REPLY_TIMEOUT)?, connect(TEST_TIMEOUT)?)
         else {
             return Ok(None);
         };

@@ -179,7 +179,9 @@ fn id_of(kind: &str, subject: &str) -> String {
 
 /// Shortens a title, a file name or a URL for a cause, and removes the marks of a command.
 pub(crate) fn quoted(text: &str) -> String {
-    let mut plain = text.chars().map(|it| if it == '`' || it.is_control() { ' ' } else { it });
+    let mut plain = text
+        .chars()
+        .map(|character| if character == '`' || character.is_control() { ' ' } else { character });
     let start: String = plain.by_ref().take(QUOTED_CHARS_MAX).collect();
     if plain.next().is_some() { start + "…" } else { start }
 }
@@ -320,8 +322,8 @@ impl ProblemTracker {
             *counts.entry((problem.kind.clone(), problem.state)).or_default() += 1;
         }
         let mut ledger = self.ledger.lock();
-        let mut list = ledger.select(found, say);
-        ledger.record(&mut list, now);
+        let mut list = ledger.limit_each_kind(found, say);
+        ledger.assign_start_times(&mut list, now);
         let unconfirmed = ledger.end_absent(&list, &unchecked, now);
         ledger.save();
         list.sort_by_key(|problem| (Reverse(problem.state), problem.since));
@@ -331,41 +333,28 @@ impl ProblemTracker {
 
 impl Ledger {
     /// Applies the limit for each kind. A listed problem keeps its place until it ends.
-    fn select(&self, mut found: Vec<Problem>, say: Localiser) -> Vec<NodeProblem> {
+    fn limit_each_kind(&self, mut found: Vec<Problem>, say: Localiser) -> Vec<NodeProblem> {
         found.sort_by_cached_key(|Problem(problem)| {
             let is_new = !self.entries.contains_key(&problem.id);
             (is_new, Reverse(problem.state), problem.since, problem.id.clone())
         });
 
-        let mut kinds: BTreeMap<String, Vec<NodeProblem>> = BTreeMap::new();
+        let mut by_kind: BTreeMap<String, Vec<NodeProblem>> = BTreeMap::new();
         for Problem(problem) in found {
-            kinds.entry(problem.kind.clone()).or_default().push(problem);
+            by_kind.entry(problem.kind.clone()).or_default().push(problem);
         }
         let mut list = Vec::new();
-        for (kind, mut problems) in kinds {
+        for (kind, mut problems) in by_kind {
             // The problems beyond the limit are replaced by one summary.
-            let rest = problems.split_off(problems.len().min(LISTED_PER_KIND_MAX));
+            let surplus = problems.split_off(problems.len().min(LISTED_PER_KIND_MAX));
             list.append(&mut problems);
-            let Some(first) = rest.first() else { continue };
-            let count = rest.len();
-            let example = &first.cause;
-            let cause = say.of(
-                format!("Fler problem av samma slag: {count}. Ett av dem: {example}"),
-                format!("More problems of the same kind: {count}. One of them: {example}"),
-            );
-            let remedy = say.of(
-                "De visas allteftersom de andra åtgärdas.",
-                "They are listed as the others are resolved.",
-            );
-            let more = Problem::new(&kind, "more", cause, remedy).since(first.since);
-            let Problem(summary) = more.urgent_if(first.state == HealthState::Bad);
-            list.push(summary);
+            list.extend(summarise_surplus(&kind, &surplus, say));
         }
         list
     }
 
     /// Gives each problem the start time that it had when it was first listed.
-    fn record(&mut self, list: &mut [NodeProblem], now: Timestamp) {
+    fn assign_start_times(&mut self, list: &mut [NodeProblem], now: Timestamp) {
         for problem in list {
             let entry = self.entries.entry(problem.id.clone()).or_insert_with(|| {
                 tracing::info!(problem = problem.id, "a problem began; see `dela doctor`");
@@ -389,9 +378,15 @@ impl Ledger {
             if present.contains(id.as_str()) {
                 return true;
             }
-            let is_kept = unchecked.iter().any(|prefix| id.starts_with(prefix))
-                || health::part_in(id).is_some()
-                    && now.since(*entry.passing_since.get_or_insert(now)) < CHECK_PASSES_FOR;
+            let is_kept = if unchecked.iter().any(|prefix| id.starts_with(prefix)) {
+                true
+            } else if health::part_in(id).is_some() {
+                // A health check must pass for a while before its problem ends.
+                let passing_since = *entry.passing_since.get_or_insert(now);
+                now.since(passing_since) < CHECK_PASSES_FOR
+            } else {
+                false
+            };
             if is_kept {
                 unconfirmed.push(id.clone());
             } else {
@@ -414,6 +409,25 @@ impl Ledger {
             Err(error) => tracing::warn!(%error, "could not save the start times of problems"),
         }
     }
+}
+
+/// Returns one problem that stands for those of a kind that are not listed, if there are any.
+fn summarise_surplus(kind: &str, surplus: &[NodeProblem], say: Localiser) -> Option<NodeProblem> {
+    let first = surplus.first()?;
+    let count = surplus.len();
+    let example = &first.cause;
+    let cause = say.of(
+        format!("Fler problem av samma slag: {count}. Ett av dem: {example}"),
+        format!("More problems of the same kind: {count}. One of them: {example}"),
+    );
+    let remedy = say.of(
+        "De visas allteftersom de andra åtgärdas.",
+        "They are listed as the others are resolved.",
+    );
+
+    let summary = Problem::new(kind, "more", cause, remedy).since(first.since);
+    let Problem(summary) = summary.urgent_if(first.state == HealthState::Bad);
+    Some(summary)
 }
 
 /// Calls `examine` at intervals until the node stops. A node with a webhook does not need this.

@@ -288,22 +288,29 @@ impl DeliveryState {
     /// Records that the notice is pending.
     fn observe(&mut self, notice: &Notice, now: Timestamp) {
         let gone_at = self.gone_at.take();
-        let is_urgent = |data: &Value| data["state"] == "bad";
         if self.is_resolved {
-            *self = Self::new(now, gone_at.is_some_and(|at| now.since(at) < FLAPPING_WINDOW));
-        } else if self.is_sent && notice.kind == HEALTH && is_urgent(&notice.data) {
-            // A check that becomes urgent is announced even if its warning was.
-            if self.announced.as_ref().is_some_and(|data| !is_urgent(data)) {
-                self.at = now;
-                self.is_sent = false;
-            }
-        } else if self.is_sent
-            && NodeProblem::deserialize(&notice.data)
-                .is_ok_and(|problem| is_reminder_due(&problem, self.at, now))
-        {
+            let is_flapping = gone_at.is_some_and(|at| now.since(at) < FLAPPING_WINDOW);
+            *self = Self::new(now, is_flapping);
+        } else if self.is_sent && self.needs_new_message(notice, now) {
             self.at = now;
             self.is_sent = false;
         }
+    }
+
+    /// Returns whether a notice that was sent has become urgent, or is due for a reminder.
+    fn needs_new_message(&self, notice: &Notice, now: Timestamp) -> bool {
+        let is_urgent = |data: &Value| data["state"] == "bad";
+        if notice.kind == HEALTH && is_urgent(&notice.data) {
+            // A check that becomes urgent is announced even if its warning was.
+            return self.announced.as_ref().is_some_and(|data| !is_urgent(data));
+        }
+        NodeProblem::deserialize(&notice.data)
+            .is_ok_and(|problem| is_reminder_due(&problem, self.at, now))
+    }
+
+    /// Returns when it ended, unless the end of its problem has yet to be announced.
+    const fn finished_at(&self) -> Option<Timestamp> {
+        if self.announced.is_none() { self.gone_at } else { None }
     }
 
     /// Returns a notice as a reminder, if it has been announced before.
@@ -370,26 +377,26 @@ impl Dispatcher {
         let resolution = |(id, delivery): (&String, &DeliveryState)| {
             Some((id.clone(), delivery.resolution(id, language, now)?))
         };
-        let ended: Vec<(String, Notice)> = self.known.iter().filter_map(resolution).collect();
-        let ends = ended.iter().map(|(id, notice)| (id, notice));
+        let resolutions: Vec<(String, Notice)> = self.known.iter().filter_map(resolution).collect();
+        let resolved_notices = resolutions.iter().map(|(id, notice)| (id, notice));
 
-        let waiting = pending.notices.iter().map(|notice| (&notice.id, notice));
-        for (id, notice) in ends.chain(waiting) {
-            let is_end = notice.kind == RESOLVED;
+        let pending_notices = pending.notices.iter().map(|notice| (&notice.id, notice));
+        for (id, notice) in resolved_notices.chain(pending_notices) {
+            let is_resolution = notice.kind == RESOLVED;
             let Some(state) = self.known.get(id) else { continue };
-            if state.is_sent && !is_end {
+            if state.is_sent && !is_resolution {
                 continue;
             }
 
-            let at = state.at;
+            let due_at = state.at;
             let reminder = state.reminder(notice, language);
-            if !self.deliver(reminder.as_ref().unwrap_or(notice), at, now) {
+            if !self.deliver(reminder.as_ref().unwrap_or(notice), due_at, now) {
                 break;
             }
 
             if let Some(delivery) = self.known.get_mut(id) {
                 delivery.is_sent = true;
-                delivery.is_resolved = is_end;
+                delivery.is_resolved = is_resolution;
                 let is_problem = [HEALTH, PROBLEM].contains(&notice.kind);
                 delivery.announced = is_problem.then(|| notice.data.clone());
             }
@@ -407,6 +414,7 @@ impl Dispatcher {
         }
         let id = format!("{}-{}", notice.id, first_seen.as_millis());
         let sent = self.webhook.send(&id, notice, now, &self.stop);
+        // The reporter returns a pause only after a failure.
         let pause = self.deliveries.record(sent.map_err(|error| failure_reason(&error)));
         self.next_try = pause.map_or_default(|pause| now.after(pause));
         pause.is_none()
@@ -427,20 +435,21 @@ impl Dispatcher {
             delivery.gone_at.get_or_insert(now);
         }
 
-        // An entry stays for as long as the end of its problem has to be announced.
-        let finished_at = |delivery: &DeliveryState| {
-            if delivery.announced.is_none() { delivery.gone_at } else { None }
-        };
+        self.forget_finished(notices.len().saturating_add(REMEMBERED_MAX), now);
+        self.known != before
+    }
+
+    /// Forgets the notices that finished long ago, and then the oldest others until `count_max` remain.
+    fn forget_finished(&mut self, count_max: usize, now: Timestamp) {
         self.known.retain(|_, delivery| {
-            finished_at(delivery).is_none_or(|at| now.since(at) < FLAPPING_WINDOW)
+            delivery.finished_at().is_none_or(|at| now.since(at) < FLAPPING_WINDOW)
         });
-        while self.known.len() > notices.len().saturating_add(REMEMBERED_MAX) {
-            let gone =
-                self.known.iter().filter_map(|(id, delivery)| Some((finished_at(delivery)?, id)));
-            let Some(oldest) = gone.min().map(|(_, id)| id.clone()) else { break };
+        while self.known.len() > count_max {
+            let finished =
+                self.known.iter().filter_map(|(id, delivery)| Some((delivery.finished_at()?, id)));
+            let Some(oldest) = finished.min().map(|(_, id)| id.clone()) else { break };
             self.known.remove(&oldest);
         }
-        self.known != before
     }
 
     fn save(&self) -> io::Result<()> {

@@ -1,4 +1,4 @@
-//! The health checks `files` and `trash`.
+//! The health checks `files_observation` and `trash_observation`.
 
 use dela_files::Condition;
 
@@ -19,8 +19,8 @@ pub(crate) fn observe(
 ) {
     match check {
         Ok(check) => {
-            survey.observe("files", files(check, is_recovering, say));
-            survey.observe("trash", trash(check, say));
+            survey.observe("files", files_observation(check, is_recovering, say));
+            survey.observe("trash", trash_observation(check, say));
         }
         Err(error) => {
             let text = say.of(
@@ -36,28 +36,13 @@ pub(crate) fn observe(
     }
 }
 
-fn files(check: &FileCheck, is_recovering: bool, say: Localiser) -> Observation {
+fn files_observation(check: &FileCheck, is_recovering: bool, say: Localiser) -> Observation {
     let total = check.editions;
     let unchecked = check.unchecked;
-    let bad = check.bad.len();
-    if bad > 0 {
-        let names: Vec<String> =
-            check.bad.iter().take(NAMED_MAX).map(|file| name(file, say)).collect();
-        let names = names.join("; ") + if bad > NAMED_MAX { "; …" } else { "" };
-        let text = say.of(
-            format!("Publicerade filer som saknas eller är skadade: {bad} av {total}. {names}."),
-            format!("Shared files that are missing or damaged: {bad} of {total}. {names}."),
-        );
-        let (recovery, hint) = recovery(&check.bad, is_recovering, say);
-        let text = format!("{text}{recovery}");
-        let is_urgent = check.bad.iter().any(|file| file.is_newest);
-        return if is_urgent {
-            Observation::Urgent(text, hint)
-        } else {
-            Observation::Warning(text, hint)
-        };
-    }
 
+    if !check.bad.is_empty() {
+        return bad_files_observation(check, is_recovering, say);
+    }
     if is_recovering {
         return say.unknown(
             "Filerna kontrolleras när katalogen har kommit tillbaka.",
@@ -84,33 +69,50 @@ fn files(check: &FileCheck, is_recovering: bool, say: Localiser) -> Observation 
     Observation::Good(text, None)
 }
 
+fn bad_files_observation(check: &FileCheck, is_recovering: bool, say: Localiser) -> Observation {
+    let total = check.editions;
+    let bad = check.bad.len();
+    let names: Vec<String> =
+        check.bad.iter().take(NAMED_MAX).map(|file| describe_bad_file(file, say)).collect();
+    let names = names.join("; ") + if bad > NAMED_MAX { "; …" } else { "" };
+    let text = say.of(
+        format!("Publicerade filer som saknas eller är skadade: {bad} av {total}. {names}."),
+        format!("Shared files that are missing or damaged: {bad} of {total}. {names}."),
+    );
+
+    let (recovery, hint) = describe_recovery(&check.bad, is_recovering, say);
+    let text = format!("{text}{recovery}");
+    let is_urgent = check.bad.iter().any(|file| file.is_newest);
+    if is_urgent { Observation::Urgent(text, hint) } else { Observation::Warning(text, hint) }
+}
+
 /// Returns the sentences about the recovery of these files, each after a space, and the hint.
-fn recovery(bad: &[BadFile], is_recovering: bool, say: Localiser) -> (String, String) {
-    let count = |state: RecoveryState| bad.iter().filter(|it| it.recovery == state).count();
-    let fetched = count(RecoveryState::InProgress);
-    let nowhere = count(RecoveryState::Failed(RecoveryFailure::NoSource));
+fn describe_recovery(bad: &[BadFile], is_recovering: bool, say: Localiser) -> (String, String) {
+    let count = |state: RecoveryState| bad.iter().filter(|file| file.recovery == state).count();
+    let in_progress = count(RecoveryState::InProgress);
+    let without_source = count(RecoveryState::Failed(RecoveryFailure::NoSource));
     let hidden = count(RecoveryState::Failed(RecoveryFailure::Hidden));
-    let error = bad.iter().find_map(|it| match &it.recovery {
+    let error = bad.iter().find_map(|file| match &file.recovery {
         RecoveryState::Failed(RecoveryFailure::Local(error)) => Some(error),
         _ => None,
     });
 
     let mut text = String::new();
-    if fetched > 0 && is_recovering {
+    if in_progress > 0 && is_recovering {
         text += &say.of(
             " De hämtas från andra webbplatser när katalogen har kommit tillbaka.",
             " They will be fetched from other nodes once the catalogue has been recovered.",
         );
-    } else if fetched > 0 {
+    } else if in_progress > 0 {
         text += &say.of(
-            format!(" Återställning från andra webbplatser pågår: {fetched} kvar."),
-            format!(" Recovery from other nodes is in progress: {fetched} left."),
+            format!(" Återställning från andra webbplatser pågår: {in_progress} kvar."),
+            format!(" Recovery from other nodes is in progress: {in_progress} left."),
         );
     }
-    if nowhere > 0 {
+    if without_source > 0 {
         text += &say.of(
-            format!(" Ingen nåbar webbplats har en kopia av {nowhere} av dem. Webbplatsen försöker igen."),
-            format!(" No reachable node has a copy of {nowhere} of them; the node keeps trying."),
+            format!(" Ingen nåbar webbplats har en kopia av {without_source} av dem. Webbplatsen försöker igen."),
+            format!(" No reachable node has a copy of {without_source} of them; the node keeps trying."),
         );
     }
     if hidden > 0 {
@@ -126,7 +128,7 @@ fn recovery(bad: &[BadFile], is_recovering: bool, say: Localiser) -> (String, St
         );
     }
 
-    let hint = if fetched == bad.len() {
+    let hint = if in_progress == bad.len() {
         say.of(
             "Vänta, och kör `dela doctor` igen. Du kan också ladda upp filen igen med `dela put`.",
             "Wait, and run `dela doctor` again. You can also upload the file with `dela put`.",
@@ -143,7 +145,7 @@ fn recovery(bad: &[BadFile], is_recovering: bool, say: Localiser) -> (String, St
     (text, hint)
 }
 
-fn name(bad: &BadFile, say: Localiser) -> String {
+fn describe_bad_file(bad: &BadFile, say: Localiser) -> String {
     let fault = match bad.condition {
         Condition::Missing => say.of("saknas", "missing"),
         _ => say.of("skadad", "damaged"),
@@ -162,7 +164,7 @@ fn name(bad: &BadFile, say: Localiser) -> String {
     )
 }
 
-fn trash(check: &FileCheck, say: Localiser) -> Observation {
+fn trash_observation(check: &FileCheck, say: Localiser) -> Observation {
     let superseded = check.superseded;
     if check.trashed == 0 && superseded > 0 {
         let text = say.of(

@@ -48,20 +48,23 @@ pub struct Examined<'a> {
 impl Survey {
     /// Returns the checks in the form of the API, which lists those of the first release apart.
     pub(crate) fn report(&self, now: Timestamp) -> Extended<HealthReport, HealthChecks> {
-        let mut parts = Vec::new();
-        let mut later = Vec::new();
+        let mut first_release_checks = Vec::new();
+        let mut later_checks = Vec::new();
         for check in self.checks() {
             match HealthPart::ALL.into_iter().find(|part| part.name() == check.part) {
-                Some(part) => parts.push(PartHealth {
+                Some(part) => first_release_checks.push(PartHealth {
                     part,
                     state: check.state,
                     message: check.message,
                     hint: check.hint,
                 }),
-                None => later.push(check),
+                None => later_checks.push(check),
             }
         }
-        Extended { base: HealthReport { examined_at: now, parts }, more: later.into() }
+        Extended {
+            base: HealthReport { examined_at: now, parts: first_release_checks },
+            more: later_checks.into(),
+        }
     }
 }
 
@@ -109,7 +112,7 @@ impl Examined<'_> {
         let has_other_cause = state == NodeState::Impaired
             || survey.has(went_back::KIND, went_back::SILENT_MEMBERS)
             || survey.has(went_back::KIND, went_back::TWIN);
-        let mut hint = if has_other_cause { None } else { self.status.reason.clone() };
+        let mut reason = if has_other_cause { None } else { self.status.reason.clone() };
 
         let has_old_settings = self.folder.has_failed_reload();
         if has_old_settings {
@@ -117,7 +120,7 @@ impl Examined<'_> {
                 " Den senaste omläsningen av inställningarna misslyckades, så de gamla gäller.",
                 " The last reload of the settings failed, so the previous ones still apply.",
             );
-            hint.get_or_insert(say.of(
+            reason.get_or_insert(say.of(
                 "Loggen eller `delad config --check` visar felet. Rätta det och läs om igen.",
                 "The log or `delad config --check` shows the error. Correct it and reload again.",
             ));
@@ -132,12 +135,12 @@ impl Examined<'_> {
         let is_stuck =
             state == NodeState::Confirming && now.since(self.status.started_at) > STARTED_WITHIN;
         let remedy =
-            hint.clone().unwrap_or_else(|| say.of("Se `dela status`.", "See `dela status`."));
+            reason.clone().unwrap_or_else(|| say.of("Se `dela status`.", "See `dela status`."));
         match state {
             NodeState::Recovering | NodeState::Impaired => Observation::Urgent(text, remedy),
             _ if has_old_settings || is_stuck => Observation::Warning(text, remedy),
             NodeState::CatchingUp | NodeState::Confirming => Observation::Advice(text, remedy),
-            NodeState::Ready => Observation::Good(text, hint),
+            NodeState::Ready => Observation::Good(text, reason),
         }
     }
 
@@ -146,7 +149,7 @@ impl Examined<'_> {
             "Klockan går fel jämfört med de flesta andra noders.",
             "Ställ klockan, helst med NTP.",
         ];
-        if let Some(found) = self.trouble(say, TroubleKind::Clock, swedish) {
+        if let Some(found) = self.alert_observation(say, TroubleKind::Clock, swedish) {
             return found;
         }
         if self.peers.is_empty() {
@@ -160,7 +163,7 @@ impl Examined<'_> {
 
     /// Returns the active alert of this kind as a problem. Alerts are in English, so `swedish`
     /// supplies the translated message and hint.
-    fn trouble(
+    fn alert_observation(
         &self,
         say: Localiser,
         kind: TroubleKind,
@@ -181,7 +184,7 @@ impl Examined<'_> {
             "Disken är nästan full, och webbplatsen tar inte in vad andra publicerar.",
             "Gör plats på disken med webbplatsens datamapp.",
         ];
-        if let Some(found) = self.trouble(say, TroubleKind::Disk, swedish) {
+        if let Some(found) = self.alert_observation(say, TroubleKind::Disk, swedish) {
             return found;
         }
 
@@ -194,13 +197,13 @@ impl Examined<'_> {
 
         let percent = free.saturating_mul(100) / total.max(1);
         let gigabytes = free / 1_000_000_000;
-        let name = if folder == self.folder.0 { None } else { folder.file_name() };
-        let place = name.map_or_else(String::new, |name| {
-            format!(" {} {}", say.of("med mappen", "with the folder"), name.display())
+        let separate_volume = if folder == self.folder.0 { None } else { folder.file_name() };
+        let folder_clause = separate_volume.map_or_else(String::new, |separate_volume| {
+            format!(" {} {}", say.of("med mappen", "with the folder"), separate_volume.display())
         });
         let text = say.of(
-            format!("{percent} % av disken{place} är ledigt ({gigabytes} GB)."),
-            format!("{percent} % of the disk{place} is free ({gigabytes} GB)."),
+            format!("{percent} % av disken{folder_clause} är ledigt ({gigabytes} GB)."),
+            format!("{percent} % of the disk{folder_clause} is free ({gigabytes} GB)."),
         );
 
         if percent >= FREE_PERCENT_MIN {
@@ -225,7 +228,7 @@ impl Examined<'_> {
             "Stoppa kopian men spara dess datamapp: det som publicerats där finns kanske ingen \
              annanstans och måste publiceras igen på originalet.",
         ];
-        if let Some(found) = self.trouble(say, TroubleKind::Identity, swedish) {
+        if let Some(found) = self.alert_observation(say, TroubleKind::Identity, swedish) {
             return found;
         }
         let swedish = [
@@ -233,7 +236,7 @@ impl Examined<'_> {
             "Ta bara emot dem du namnger (`dela federation allow`), eller gå med i en federation \
              med ett råd.",
         ];
-        if let Some(found) = self.trouble(say, TroubleKind::Agencies, swedish) {
+        if let Some(found) = self.alert_observation(say, TroubleKind::Agencies, swedish) {
             return found;
         }
         if self.peers.is_empty() {
@@ -293,20 +296,20 @@ impl Examined<'_> {
             );
         };
 
-        let known = self.peers.iter().filter_map(|peer| peer.knew_own_at);
-        let newest = known.clone().max();
-        let since = known.filter(|at| *at >= published).count();
+        let confirmations = self.peers.iter().filter_map(|peer| peer.knew_own_at);
+        let newest = confirmations.clone().max();
+        let up_to_date_peers = confirmations.filter(|at| *at >= published).count();
         let ago = newest.map(|at| say.ago(now.since(at)));
-        if since > 0 {
+        if up_to_date_peers > 0 {
             let ago = ago.unwrap_or_default();
             return say.good(
                 format!(
-                    "{since} av {} anslutna webbplatser har det senaste vi publicerat; en \
+                    "{up_to_date_peers} av {} anslutna webbplatser har det senaste vi publicerat; en \
                      bekräftade det för {ago} sedan.",
                     self.peers.len()
                 ),
                 format!(
-                    "{since} of {} connected nodes have the agency's latest records; the \
+                    "{up_to_date_peers} of {} connected nodes have the agency's latest records; the \
                      last confirmation was {ago} ago.",
                     self.peers.len()
                 ),
@@ -344,20 +347,20 @@ impl Examined<'_> {
 
     fn sources(&self, say: Localiser) -> Observation {
         let sources = self.status.sources;
-        let look = say.of("Se `dela sources`.", "See `dela sources`.");
-        let ill = sources.failing + sources.refused + sources.suspicious;
-        match (sources.total, ill) {
+        let hint = say.of("Se `dela sources`.", "See `dela sources`.");
+        let needing_attention = sources.failing + sources.refused + sources.suspicious;
+        match (sources.total, needing_attention) {
             (0, _) => say.good("Det finns inga källor.", "There are no sources."),
             (total, 0) => say.good(
                 format!("Källor som läses som de ska: {total}."),
                 format!("Sources harvested without problems: {total}."),
             ),
-            (total, ill) => {
+            (total, needing_attention) => {
                 let text = say.of(
-                    format!("{ill} av {total} källor behöver åtgärdas."),
-                    format!("{ill} of {total} sources need attention."),
+                    format!("{needing_attention} av {total} källor behöver åtgärdas."),
+                    format!("{needing_attention} of {total} sources need attention."),
                 );
-                Observation::Advice(text, look)
+                Observation::Advice(text, hint)
             }
         }
     }

@@ -1,5 +1,5 @@
-//! The health checks `replicas` (this agency's files at other agencies), `holding` (their files on
-//! this node) and `removals`.
+//! The health checks `replicas` (this agency's files at other agencies), `holding_observation` (their files on
+//! this node) and `removals_observation`.
 //!
 //! Invariant: these checks are never urgent. `replicas` does not warn while files are being copied,
 //! or if too few agencies offer space for the target to be met, but it always states the shortfall.
@@ -88,59 +88,54 @@ pub(crate) fn observe(
     is_listed: bool,
     say: Localiser,
 ) {
-    survey.observe("replicas", own_files(figures, is_listed, say));
-    survey.observe("holding", holding(figures, say));
-    survey.observe("removals", removals(figures, say));
+    survey.observe("replicas", own_files_observation(figures, is_listed, say));
+    survey.observe("holding", holding_observation(figures, say));
+    survey.observe("removals", removals_observation(figures, say));
 }
 
-fn own_files(figures: &ReplicaFigures, is_listed: bool, say: Localiser) -> Observation {
-    let all = figures.own_files;
-    let short = figures.below_target();
-    let none = figures.without_replica;
+fn own_files_observation(figures: &ReplicaFigures, is_listed: bool, say: Localiser) -> Observation {
+    let editions = figures.own_files;
+    let below_target = figures.below_target();
+    let without_copy = figures.without_replica;
     if !is_listed {
         return say.unknown(
             "Kopiorna av organisationens filer är inte kontrollerade än.",
             "The copies of the agency's files have not been checked yet.",
         );
     }
-    if all == 0 {
+    if editions == 0 {
         return say.good("Det finns inga filer att kopiera.", "There are no files to replicate.");
     }
-    if short == 0 {
+    if below_target == 0 {
         return say.good(
             format!(
                 "Varje publicerad fil finns hos minst {REPLICAS_TARGET} andra organisationer. Utgåvor: \
-                 {all}."
+                 {editions}."
             ),
             format!(
                 "Every shared file is held by at least {REPLICAS_TARGET} other agencies. \
-                 Editions: {all}."
+                 Editions: {editions}."
             ),
         );
     }
     let mut sentences = vec![say.of(
         format!(
-            "Filer hos färre än {REPLICAS_TARGET} andra organisationer: {short} av {all}. Utan \
-             bekräftad kopia: {none}."
+            "Filer hos färre än {REPLICAS_TARGET} andra organisationer: {below_target} av {editions}. Utan \
+             bekräftad kopia: {without_copy}."
         ),
         format!(
-            "Files held by fewer than {REPLICAS_TARGET} other agencies: {short} of {all}. Without \
-             a verified copy: {none}."
+            "Files held by fewer than {REPLICAS_TARGET} other agencies: {below_target} of {editions}. Without \
+             a verified copy: {without_copy}."
         ),
     )];
     for (shortfall, files) in &figures.shortfalls {
         let sentence = reason(*shortfall).text(say.0).trim_end_matches('.');
-        let share = if *files == short { String::new() } else { format!(" ({files})") };
-        sentences.push(format!("{sentence}{share}."));
+        let count_suffix =
+            if *files == below_target { String::new() } else { format!(" ({files})") };
+        sentences.push(format!("{sentence}{count_suffix}."));
     }
 
     let reasons = || figures.shortfalls.iter().map(|(shortfall, _)| *shortfall);
-    // A shortfall that only reflects too few offers, or copying in progress, calls for no action.
-    let is_attainable =
-        usize::try_from(figures.offers).map_or(true, |offers| offers >= REPLICAS_TARGET);
-    let is_expected =
-        |shortfall: Shortfall| matches!(shortfall, Shortfall::InProgress | Shortfall::TooFewOffers);
-
     let mut hints: Vec<&str> = reasons().filter_map(remedy).map(|hint| hint.text(say.0)).collect();
     let list = words(
         "`dela replicas shortfalls` visar filerna.",
@@ -150,6 +145,12 @@ fn own_files(figures: &ReplicaFigures, is_listed: bool, say: Localiser) -> Obser
 
     let text = sentences.join(" ");
     let hint = hints.join(" ");
+
+    // A shortfall that only reflects too few offers, or copying in progress, calls for no action.
+    let is_attainable =
+        usize::try_from(figures.offers).map_or(true, |offers| offers >= REPLICAS_TARGET);
+    let is_expected =
+        |shortfall: Shortfall| matches!(shortfall, Shortfall::InProgress | Shortfall::TooFewOffers);
     if reasons().all(|shortfall| shortfall == Shortfall::TooFewOffers) {
         Observation::Good(text, Some(hint))
     } else if !is_attainable || reasons().all(is_expected) {
@@ -166,7 +167,7 @@ pub(super) fn size(bytes: u64) -> String {
     format!("{} {name}", bytes / unit)
 }
 
-fn holding(figures: &ReplicaFigures, say: Localiser) -> Observation {
+fn holding_observation(figures: &ReplicaFigures, say: Localiser) -> Observation {
     let ReplicaFigures { held, waiting, leaving, .. } = *figures;
     let used = size(figures.used_bytes);
     let room = size(figures.room_bytes);
@@ -221,7 +222,7 @@ fn holding(figures: &ReplicaFigures, say: Localiser) -> Observation {
     }
 }
 
-fn removals(figures: &ReplicaFigures, say: Localiser) -> Observation {
+fn removals_observation(figures: &ReplicaFigures, say: Localiser) -> Observation {
     let unconfirmed = figures.unconfirmed_removals;
     let overdue = figures.overdue_removals;
     if let Some(failure) = &figures.erasure_failure {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use dela_catalogue::language::Language;
+use dela_protocol::api::NodeProblem;
 use dela_protocol::time::Timestamp;
 use serde::{Deserialize, Serialize};
 
@@ -46,6 +47,13 @@ pub(super) struct Digest {
     pub(super) reported: Reported,
 }
 
+/// Returns a problem's cause, its remedy and a link to the page for that.
+fn list_item(problem: &NodeProblem, site: &str, language: Language) -> String {
+    let page = remedy_page(problem).unwrap_or("/share/health");
+    let link = format!("{site}{page}?lang={}", language.tag());
+    format!("* {}\n  {}\n  {link}\n", problem.cause, problem.remedy)
+}
+
 impl Digest {
     /// Returns `None` if there is nothing to report. `site` is the node's URL.
     pub(super) fn new(
@@ -66,19 +74,22 @@ impl Digest {
         let mut reminders = Vec::new();
         // A problem with e-mail has ended by the time that a message arrives.
         for problem in current.list.iter().filter(|problem| problem.kind != KIND) {
-            let last = reported.get(&problem.id).map(|last| last.at().unwrap_or(problem.since));
-            let recent = last.filter(|at| !is_reminder_due(problem, *at, now));
-            if recent.is_none() {
-                let page = remedy_page(problem).unwrap_or("/share/health");
-                let link = format!("{site}{page}?lang={}", language.tag());
-                let section = if last.is_some() { &mut reminders } else { &mut begun };
-                section.push(format!("* {}\n  {}\n  {link}\n", problem.cause, problem.remedy));
-            }
-            let at = recent.unwrap_or(now);
-            reported.insert(
-                problem.id.clone(),
-                Announcement::Dated { cause: problem.cause.clone(), at },
-            );
+            let last_announced_at =
+                reported.get(&problem.id).map(|last| last.at().unwrap_or(problem.since));
+            let announced_at = match last_announced_at {
+                None => {
+                    begun.push(list_item(problem, site, language));
+                    now
+                }
+                Some(at) if is_reminder_due(problem, at, now) => {
+                    reminders.push(list_item(problem, site, language));
+                    now
+                }
+                Some(at) => at,
+            };
+            let announcement =
+                Announcement::Dated { cause: problem.cause.clone(), at: announced_at };
+            reported.insert(problem.id.clone(), announcement);
         }
 
         let say = Localiser(language);

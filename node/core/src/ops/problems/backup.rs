@@ -57,27 +57,40 @@ pub(crate) fn find(
     say: Localiser,
 ) -> Vec<Problem> {
     let local = identity::stated(folder).ok();
-    let agency = local.iter().chain(known).max_by(|one, other| one.preferred(other));
-    let mut problems = of_destinations(folder, now, say);
+    let agency = local.iter().chain(known).max_by(|agency, other| agency.preferred(other));
+    let mut problems = destination_problems(folder, now, say);
 
     let Some(made_at) = backup::made_at(folder) else {
-        let first_statement = agency.and_then(|agency| agency.history().next());
-        if let Some((statement, ..)) = first_statement {
-            let due = statement.issued_at.after(FIRST_BACKUP_WITHIN);
-            if now > due {
-                problems.push(Problem::new(KIND, "missing", never(say), remedy(say)).since(due));
-            }
-        }
+        problems.extend(agency.and_then(|agency| never_backed_up_problem(agency, now, say)));
         return problems;
     };
 
     let receipt = BackupReceipt::read(folder).filter(|receipt| receipt.made_at == made_at);
-    problems.extend(agency.and_then(|agency| old_keys(agency, made_at, receipt.as_ref(), say)));
+    problems
+        .extend(agency.and_then(|agency| old_keys_problem(agency, made_at, receipt.as_ref(), say)));
     let interval = receipt.as_ref().and_then(BackupReceipt::interval);
     let age_max = interval.map_or(AGE_MAX, |interval| backup::grace(interval).min(AGE_MAX));
-    problems.extend(receipt.as_ref().and_then(|receipt| ahead(receipt, say)));
-    problems.extend(receipt.and_then(|receipt| other_federation(folder, &receipt, say)));
+    problems.extend(receipt.as_ref().and_then(|receipt| newer_backups_problem(receipt, say)));
+    problems.extend(receipt.and_then(|receipt| other_federation_problem(folder, &receipt, say)));
 
+    problems.extend(age_problem(folder, made_at, age_max, now, say));
+    problems
+}
+
+fn never_backed_up_problem(agency: &Agency, now: Timestamp, say: Localiser) -> Option<Problem> {
+    let (first_statement, ..) = agency.history().next()?;
+    let due = first_statement.issued_at.after(FIRST_BACKUP_WITHIN);
+    (now > due).then(|| Problem::new(KIND, "missing", never(say), remedy(say)).since(due))
+}
+
+/// Returns a problem if the latest backup is too old, or its age is unknown.
+fn age_problem(
+    folder: &Path,
+    made_at: Timestamp,
+    age_max: Duration,
+    now: Timestamp,
+    say: Localiser,
+) -> Option<Problem> {
     // A future date is recorded, so that the problem remains after the clock has passed that date.
     let is_marked = backup::is_misdated(folder, made_at);
     if is_marked || SteadyClock::of(folder).bounds(now).is_future(made_at) {
@@ -95,7 +108,7 @@ pub(crate) fn find(
             ),
         );
         let detail = marked.err().map(|error| format!("cannot record the wrong date: {error}"));
-        problems.push(Problem::new(KIND, "future", cause, remedy(say)).with_detail(detail));
+        Some(Problem::new(KIND, "future", cause, remedy(say)).with_detail(detail))
     } else if now.since(made_at) > age_max {
         let ago = say.ago(now.since(made_at));
         let cause = say.of(
@@ -103,13 +116,14 @@ pub(crate) fn find(
             format!("The latest backup was made {ago} ago."),
         );
         let stale_since = made_at.after(age_max);
-        problems.push(Problem::new(KIND, "stale", cause, remedy(say)).since(stale_since));
+        Some(Problem::new(KIND, "stale", cause, remedy(say)).since(stale_since))
+    } else {
+        None
     }
-    problems
 }
 
 /// Returns the problems of the places to which backups are written.
-fn of_destinations(folder: &Path, now: Timestamp, say: Localiser) -> Vec<Problem> {
+fn destination_problems(folder: &Path, now: Timestamp, say: Localiser) -> Vec<Problem> {
     let destinations = Destination::all(folder, now);
     let latest = destinations.iter().filter_map(Destination::made_at).max();
     let mut found = Vec::new();
@@ -121,22 +135,24 @@ fn of_destinations(folder: &Path, now: Timestamp, say: Localiser) -> Vec<Problem
                 1 => "failed".to_owned(),
                 _ => format!("failed {}", destination.key()),
             };
-            found.push(failed(&subject, &destination.path, *at, say).with_detail(error.clone()));
+            found.push(
+                failure_problem(&subject, &destination.path, *at, say).with_detail(error.clone()),
+            );
         } else if destination.made_at() != latest {
             // The age of the latest backup has a problem of its own.
-            found.extend(overdue(destination, now, say));
+            found.extend(overdue_problem(destination, now, say));
         }
     }
 
     if let Some((at, error)) = backup::last_failure(folder)
         && found.is_empty()
     {
-        found.push(failed("failed", "…", at, say).with_detail(error));
+        found.push(failure_problem("failed", "…", at, say).with_detail(error));
     }
     found
 }
 
-fn failed(subject: &str, path: &str, at: Timestamp, say: Localiser) -> Problem {
+fn failure_problem(subject: &str, path: &str, at: Timestamp, say: Localiser) -> Problem {
     let path = quoted(path);
     let cause = say.of(
         format!(
@@ -148,7 +164,7 @@ fn failed(subject: &str, path: &str, at: Timestamp, say: Localiser) -> Problem {
     Problem::new(KIND, subject, cause, destination_remedy(say)).since(at)
 }
 
-fn overdue(destination: &Destination, now: Timestamp, say: Localiser) -> Option<Problem> {
+fn overdue_problem(destination: &Destination, now: Timestamp, say: Localiser) -> Option<Problem> {
     let overdue_at = destination.overdue_at().filter(|at| *at < now)?;
     let ago = say.ago(now.since(destination.made_at()?));
     let path = quoted(&destination.path);
@@ -170,9 +186,13 @@ fn destination_remedy(say: Localiser) -> String {
 }
 
 /// Returns a problem if some backups are newer than the state that the node has gone back to.
-fn ahead(receipt: &BackupReceipt, say: Localiser) -> Option<Problem> {
+fn newer_backups_problem(receipt: &BackupReceipt, say: Localiser) -> Option<Problem> {
     let paths: Vec<&str> = receipt.ahead().map(|backup| backup.path.as_str()).collect();
-    let count = Some(paths.len()).filter(|count| *count > 0)?;
+    if paths.is_empty() {
+        return None;
+    }
+
+    let count = paths.len();
     let cause = say.of(
         format!(
             "Webbplatsen har gått tillbaka i tiden. Nyare säkerhetskopior ({count}) kan ha sådant \
@@ -192,16 +212,19 @@ fn ahead(receipt: &BackupReceipt, say: Localiser) -> Option<Problem> {
     Some(Problem::new(KIND, "ahead", cause, remedy).with_detail(paths.join(", ")))
 }
 
-fn old_keys(
+fn old_keys_problem(
     agency: &Agency,
     made_at: Timestamp,
     receipt: Option<&BackupReceipt>,
     say: Localiser,
 ) -> Option<Problem> {
     let keys = agency.current();
-    // Earlier releases recorded only the time of a backup.
-    let is_older = agency.key_index() > 0 && made_at < keys.issued_at;
-    if !receipt.map_or(is_older, |receipt| receipt.key != keys.key.to_string()) {
+    let has_old_key = match receipt {
+        Some(receipt) => receipt.key != keys.key.to_string(),
+        // Earlier releases recorded only the time of a backup.
+        None => agency.key_index() > 0 && made_at < keys.issued_at,
+    };
+    if !has_old_key {
         return None;
     }
 
@@ -218,7 +241,11 @@ fn old_keys(
     Some(Problem::new(KIND, "old-keys", cause, remedy).urgent().since(keys.issued_at.max(made_at)))
 }
 
-fn other_federation(folder: &Path, receipt: &BackupReceipt, say: Localiser) -> Option<Problem> {
+fn other_federation_problem(
+    folder: &Path,
+    receipt: &BackupReceipt,
+    say: Localiser,
+) -> Option<Problem> {
     let current = CurrentFederation::of(folder).ok()??.federation.id();
     let cause = say.of(
         "Den senaste säkerhetskopian gjordes innan webbplatsen bytte nätverk.",
@@ -242,7 +269,7 @@ mod tests {
     }
 
     fn causes_at(data: &Path, now: Timestamp) -> Vec<String> {
-        let found = of_destinations(data, now, ENGLISH);
+        let found = destination_problems(data, now, ENGLISH);
         found.iter().map(|problem| problem.view().cause.clone()).collect()
     }
 

@@ -1,7 +1,7 @@
 //! Problems with the federation's council.
 
-use dela_protocol::federation::Standing;
-use dela_protocol::federation::charter::Seat;
+use dela_protocol::federation::charter::{Charter, Seat};
+use dela_protocol::federation::{Federation, Standing};
 
 use super::{Problem, quoted};
 use crate::ops::health::Localiser;
@@ -14,6 +14,19 @@ const ROBUST_FROM: usize = 3;
 
 /// A problem's subject, and its cause and remedy in Swedish and English.
 struct Texts(&'static str, [&'static str; 2], [&'static str; 2]);
+
+impl Texts {
+    /// Returns the problem, with any `names` after its cause.
+    fn problem(self, names: &[String], say: Localiser) -> Problem {
+        let Self(subject, [swedish_cause, english_cause], [swedish_remedy, english_remedy]) = self;
+        let mut cause = say.of(swedish_cause, english_cause);
+        if !names.is_empty() {
+            let names: Vec<String> = names.iter().map(|name| quoted(name)).collect();
+            cause = format!("{cause} {}.", names.join(", "));
+        }
+        Problem::new(KIND, subject, cause, say.of(swedish_remedy, english_remedy))
+    }
+}
 
 const RIVALS: Texts = Texts(
     "rivals",
@@ -126,75 +139,87 @@ pub(crate) fn find(index: &Index, has_seat_key: bool, say: Localiser) -> Vec<Pro
     let federation = index.live_federation();
     let Some(charter) = federation.charter() else { return Vec::new() };
 
-    let naming = |Texts(subject, cause, remedy): Texts, names: &[String]| {
-        let mut cause = say.of(cause[0], cause[1]);
-        if !names.is_empty() {
-            let names: Vec<String> = names.iter().map(|name| quoted(name)).collect();
-            cause = format!("{cause} {}.", names.join(", "));
-        }
-        Problem::new(KIND, subject, cause, say.of(remedy[0], remedy[1]))
-    };
+    let mut problems = Vec::new();
+    let left_out = revoked_with_later_records(index, &federation);
+    if !left_out.is_empty() {
+        problems.push(LEFT_OUT.problem(&left_out, say).urgent());
+    }
 
-    let terms = charter.statement();
-    let outdated = index.outdated_members();
-    let differs = !outdated.is_empty() && federation.differs_from_earlier_rules();
     // A later charter shows that the council has settled on one of the rivals.
+    let terms = charter.statement();
     let mut rivals = federation.rivals().iter().filter_map(|id| federation.motion(id));
-    let is_split = rivals.any(|motion| Some(motion.council.id()) == terms.previous);
+    if rivals.any(|motion| Some(motion.council.id()) == terms.previous) {
+        problems.push(RIVALS.problem(&[], say).urgent());
+    }
 
-    let left_out = federation.members().filter(|(agency, member)| {
-        let head = || index.reader().catalogue(agency)?.head.clone();
-        matches!(member.standing, Standing::Revoked { .. })
-            && **agency != index.own()
-            && head().is_some_and(|head| federation.is_left_out(&head))
-    });
-    let left_out: Vec<String> =
-        left_out.map(|(_, member)| member.card.statement().name.clone()).collect();
+    let outdated = index.outdated_members();
+    if !outdated.is_empty() && federation.differs_from_earlier_rules() {
+        problems.push(OUTDATED.problem(&outdated, say));
+    }
+    if terms.seats.iter().any(|seat| seat.agency == index.own()) {
+        problems.extend(problems_for_seats(index, &federation, charter, has_seat_key, say));
+    }
+    problems
+}
+
+/// Returns the names of the revoked agencies of which this node has later records than those that the
+/// council keeps.
+fn revoked_with_later_records(index: &Index, federation: &Federation) -> Vec<String> {
+    let mut names = Vec::new();
+    for (agency, member) in federation.members() {
+        if !matches!(member.standing, Standing::Revoked { .. }) || *agency == index.own() {
+            continue;
+        }
+        let head = index.reader().catalogue(agency).and_then(|catalogue| catalogue.head.clone());
+        if head.is_some_and(|head| federation.is_left_out(&head)) {
+            names.push(member.card.statement().name.clone());
+        }
+    }
+    names
+}
+
+/// Returns whether a seat cannot be expected to vote, because its agency has left or lost its key.
+fn is_absent(index: &Index, federation: &Federation, seat: &Seat) -> bool {
+    let standing = federation.member(&seat.agency).map(|member| &member.standing);
+    matches!(standing, Some(Standing::Resigned | Standing::Revoked { .. }))
+        || index.has_lost_key(seat)
+}
+
+fn problems_for_seats(
+    index: &Index,
+    federation: &Federation,
+    charter: &Charter,
+    has_seat_key: bool,
+    say: Localiser,
+) -> Vec<Problem> {
+    let terms = charter.statement();
+    let members =
+        federation.members().filter(|(_, member)| member.standing == Standing::Member).count();
+    let absent_seats = terms.seats.iter().filter(|seat| is_absent(index, federation, seat));
+    let absent: Vec<String> = absent_seats.map(|seat| seat.name.clone()).collect();
+    let voting_seats = terms.seats.len() - absent.len();
+    let votes_to_amend = usize::from(terms.thresholds.amend);
 
     let mut problems = Vec::new();
-    if !left_out.is_empty() {
-        problems.push(naming(LEFT_OUT, &left_out).urgent());
+    if members > 1 && !absent.is_empty() {
+        problems.push(ABSENT.problem(&absent, say).urgent_if(voting_seats < votes_to_amend));
     }
-    if is_split {
-        problems.push(naming(RIVALS, &[]).urgent());
-    }
-    if differs {
-        problems.push(naming(OUTDATED, &outdated));
+    if !has_seat_key {
+        problems.push(LOST_KEY.problem(&[], say).urgent_if(members > 1));
     }
 
-    if terms.seats.iter().any(|seat| seat.agency == index.own()) {
-        let members =
-            federation.members().filter(|(_, member)| member.standing == Standing::Member).count();
-        let is_uneven = terms.thresholds.admit < terms.thresholds.revoke;
-        let awaited: Vec<String> =
-            federation.awaited_closings().iter().map(|closing| closing.name.clone()).collect();
-
-        let is_absent = |seat: &&Seat| {
-            let standing = federation.member(&seat.agency).map(|member| &member.standing);
-            matches!(standing, Some(Standing::Resigned | Standing::Revoked { .. }))
-                || index.has_lost_key(seat)
-        };
-        let absent: Vec<String> =
-            terms.seats.iter().filter(is_absent).map(|seat| seat.name.clone()).collect();
-        let voting = terms.seats.len() - absent.len();
-        let needed = usize::from(terms.thresholds.amend);
-        let is_fragile = !federation.survives_a_lost_seat() || voting <= needed;
-
-        if members > 1 && !absent.is_empty() {
-            problems.push(naming(ABSENT, &absent).urgent_if(voting < needed));
-        }
-        if !has_seat_key {
-            problems.push(naming(LOST_KEY, &[]).urgent_if(members > 1));
-        }
-        if members >= ROBUST_FROM && is_fragile {
-            problems.push(naming(FRAGILE, &[]));
-        }
-        if is_uneven && !federation.has_lasting_rules(charter) {
-            problems.push(naming(OLD_RULES, &[]));
-        }
-        if members > 1 && !awaited.is_empty() {
-            problems.push(naming(UNCLOSED, &awaited));
-        }
+    let needs_every_seat = !federation.survives_a_lost_seat() || voting_seats <= votes_to_amend;
+    if members >= ROBUST_FROM && needs_every_seat {
+        problems.push(FRAGILE.problem(&[], say));
+    }
+    let admits_more_easily = terms.thresholds.admit < terms.thresholds.revoke;
+    if admits_more_easily && !federation.has_lasting_rules(charter) {
+        problems.push(OLD_RULES.problem(&[], say));
+    }
+    let awaited: Vec<String> =
+        federation.awaited_closings().iter().map(|closing| closing.name.clone()).collect();
+    if members > 1 && !awaited.is_empty() {
+        problems.push(UNCLOSED.problem(&awaited, say));
     }
     problems
 }

@@ -19,12 +19,14 @@ pub(crate) fn find(
         let attachment = index.own_attachment(lost.dataset)?;
         for specification in index.specifications_claiming(&attachment.specifications)? {
             if !is_replaced(index, &lost, &specification)? {
-                found.push(lost_attachment(&lost, &specification, say));
+                found.push(lost_attachment_problem(&lost, &specification, say));
             }
         }
     }
 
-    if !index.own_marks()?.has_entries() && index.own_listed_names()?.is_empty() {
+    let lists_or_is_listed =
+        index.own_marks()?.has_entries() || !index.own_listed_names()?.is_empty();
+    if !lists_or_is_listed {
         return Ok(found);
     }
     for specification in &index.specifications()? {
@@ -38,7 +40,7 @@ pub(crate) fn find(
             }
         }
         for double in by_publisher.values() {
-            found.push(suspected(index, double, specification, say)?);
+            found.push(suspected_double_problem(index, double, specification, say)?);
         }
     }
     Ok(found)
@@ -59,7 +61,7 @@ fn is_replaced(
     }))
 }
 
-fn lost_attachment(
+fn lost_attachment_problem(
     lost: &LostAttachment,
     specification: &Specification,
     say: Localiser,
@@ -81,7 +83,7 @@ fn lost_attachment(
     Problem::new(KIND, &format!("lost {dataset} {id}"), cause, remedy).urgent().since(lost.lost_at)
 }
 
-fn suspected(
+fn suspected_double_problem(
     index: &Index,
     double: &SuspectedDouble,
     specification: &Specification,

@@ -13,7 +13,8 @@ pub(crate) const KIND: &str = "edition";
 /// the file is right again, however many doubtful editions arrive meanwhile.
 pub(crate) fn find(publisher: &Publisher, say: Localiser) -> Result<Vec<Problem>, PublishError> {
     let pending = publisher.review().pending_editions()?;
-    let mut found: Vec<_> = pending.iter().map(|one| waiting(publisher, one, say)).collect();
+    let mut found: Vec<_> =
+        pending.iter().map(|edition| pending_edition_problem(publisher, edition, say)).collect();
     for link in publisher.paused_links().links {
         let name = quoted(&link.name);
         let title = quoted(&publisher.dataset_title(link.dataset));
@@ -52,7 +53,7 @@ fn topics(pending: &PendingEdition, language: Language) -> String {
     topics.join("; ")
 }
 
-fn closed_period(publisher: &Publisher, held: &HeldEdition, say: Localiser) -> Problem {
+fn closed_period_problem(publisher: &Publisher, held: &HeldEdition, say: Localiser) -> Problem {
     let name = quoted(&held.name);
     let title = quoted(&publisher.dataset_title(held.dataset));
     let cause = say.of(
@@ -67,11 +68,15 @@ fn closed_period(publisher: &Publisher, held: &HeldEdition, say: Localiser) -> P
     problem.since(held.since).about(held.dataset)
 }
 
-fn waiting(publisher: &Publisher, pending: &PendingEdition, say: Localiser) -> Problem {
+fn pending_edition_problem(
+    publisher: &Publisher,
+    pending: &PendingEdition,
+    say: Localiser,
+) -> Problem {
     if let PendingEdition::Held(held) = pending
         && held.closed_file.is_some()
     {
-        return closed_period(publisher, held, say);
+        return closed_period_problem(publisher, held, say);
     }
 
     let (dataset, file) = pending.file();
@@ -102,7 +107,8 @@ fn waiting(publisher: &Publisher, pending: &PendingEdition, say: Localiser) -> P
         "Fix the export, or accept the edition if it is right. The command is `dela held`.",
     );
     // The reasons name columns of a file that is not public, so they stay out of the webhook.
-    let reasons: Vec<_> = pending.concerns().iter().map(|it| &*it.message.english).collect();
+    let reasons: Vec<_> =
+        pending.concerns().iter().map(|concern| &*concern.message.english).collect();
     let problem = Problem::new(KIND, &subject(is_held, dataset, file), cause, remedy);
     problem.urgent_if(is_held).since(pending.since()).about(dataset).with_detail(reasons.join(" "))
 }

@@ -76,19 +76,7 @@ pub(crate) fn find(
         return Ok(Some(Problem::new(KIND, SETUP, cause, remedy)));
     }
 
-    let mut last = last.lock();
-    let position = index.own_position()?;
-    let begun = Instant::now();
-    let is_current = last.as_ref().is_some_and(|checked| {
-        checked.export == export && (checked.position == position || begun < checked.kept_until)
-    });
-    if !is_current {
-        let error = first_error(index, &export)?;
-        let kept_until = begun + begun.elapsed().saturating_sub(QUICK) * 100;
-        *last = Some(Checked { export, position, kept_until, error });
-    }
-
-    Ok(last.as_ref().and_then(|checked| checked.error.clone()).map(|error| {
+    Ok(cached_first_error(index, export, last)?.map(|error| {
         let cause = say.of(
             "Exporten till dataportal.se följer inte DCAT-AP-SE.",
             "The export for dataportal.se is not valid DCAT-AP-SE.",
@@ -99,6 +87,29 @@ pub(crate) fn find(
         );
         Problem::new(KIND, "invalid", cause, remedy).with_detail(error)
     }))
+}
+
+/// Like [`first_error`], but reuses the last result until the export may have changed.
+fn cached_first_error(
+    index: &Index,
+    export: Export,
+    last: &LastCheck,
+) -> Result<Option<String>, IndexError> {
+    let mut last = last.lock();
+    let position = index.own_position()?;
+    let begun = Instant::now();
+    if let Some(checked) = &*last
+        && checked.export == export
+        && (checked.position == position || begun < checked.kept_until)
+    {
+        return Ok(checked.error.clone());
+    }
+
+    // A slow validation is not repeated for a hundred times as long, even if the catalogue changes.
+    let error = first_error(index, &export)?;
+    let kept_until = begun + begun.elapsed().saturating_sub(QUICK) * 100;
+    *last = Some(Checked { export, position, kept_until, error: error.clone() });
+    Ok(error)
 }
 
 /// Writes the export, and validates it as a portal would read it.

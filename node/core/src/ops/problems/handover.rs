@@ -11,14 +11,15 @@ pub(crate) const KIND: &str = "handover";
 const NAMED_MAX: usize = 5;
 
 pub(crate) fn find(publisher: &Publisher, say: Localiser) -> Result<Vec<Problem>, IndexError> {
-    let naming = |subject, names: Vec<String>, cause: String, remedy: String| {
-        let first: Vec<String> = names.iter().take(NAMED_MAX).map(|name| quoted(name)).collect();
-        let cause = format!("{cause} ({}): {}.", names.len(), first.join(", "));
+    let problem_if_any = |subject, names: Vec<String>, cause: String, remedy: String| {
+        let first_names: Vec<String> =
+            names.iter().take(NAMED_MAX).map(|name| quoted(name)).collect();
+        let cause = format!("{cause} ({}): {}.", names.len(), first_names.join(", "));
         (!names.is_empty()).then(|| Problem::new(KIND, subject, cause, remedy).urgent())
     };
 
     let found = [
-        naming(
+        problem_if_any(
             "outdated",
             publisher.disowned_copies()?,
             say.of(
@@ -32,7 +33,7 @@ pub(crate) fn find(publisher: &Publisher, say: Localiser) -> Result<Vec<Problem>
                  copy it again. See also `dela handover take`.",
             ),
         ),
-        naming(
+        problem_if_any(
             "republished",
             publisher.republished_entries()?,
             say.of(
@@ -44,7 +45,7 @@ pub(crate) fn find(publisher: &Publisher, say: Localiser) -> Result<Vec<Problem>
                 "Take them out of your catalogue and withdraw them, so that links redirect again.",
             ),
         ),
-        naming(
+        problem_if_any(
             "personal-data",
             publisher.copiers_of_personal_data()?,
             say.of(

@@ -39,29 +39,29 @@ fn subject(job: &JobHealth, file: &str) -> String {
 }
 
 fn find(job: &JobHealth, say: Localiser) -> Vec<Problem> {
-    let of_job = |fault| problem(job, &job.id, &job.name, fault, say);
+    let job_problem = |fault| fault_problem(job, &job.id, &job.name, fault, say);
     if let Some(fault) = &job.fault {
-        return vec![of_job(fault)];
+        return vec![job_problem(fault)];
     }
 
     let mut found = Vec::new();
     // A full dataset is one problem, however many files it keeps out.
-    let mut full = None;
+    let mut full_dataset_fault = None;
     for file in &job.files {
         match &file.fault {
-            Some(fault) if fault.reason == Reason::Full => full = Some(fault),
+            Some(fault) if fault.reason == Reason::Full => full_dataset_fault = Some(fault),
             Some(fault) => {
-                found.push(problem(job, &subject(job, &file.name), &file.name, fault, say));
+                found.push(fault_problem(job, &subject(job, &file.name), &file.name, fault, say));
             }
             None => {}
         }
     }
-    found.extend(full.map(of_job));
-    found.extend(job.standstill.map(|standstill| stopped_source(job, standstill, say)));
+    found.extend(full_dataset_fault.map(job_problem));
+    found.extend(job.standstill.map(|standstill| stopped_source_problem(job, standstill, say)));
     found
 }
 
-fn stopped_source(job: &JobHealth, standstill: Standstill, say: Localiser) -> Problem {
+fn stopped_source_problem(job: &JobHealth, standstill: Standstill, say: Localiser) -> Problem {
     let name = quoted(&job.name);
     let title = quoted(&job.title);
     let (Standstill::NoExport(last) | Standstill::NoChange(last)) = standstill;
@@ -87,7 +87,13 @@ fn stopped_source(job: &JobHealth, standstill: Standstill, say: Localiser) -> Pr
     Problem::new(KIND, &format!("{}-export", job.id), cause, remedy).about(job.dataset)
 }
 
-fn problem(job: &JobHealth, subject: &str, name: &str, fault: &Fault, say: Localiser) -> Problem {
+fn fault_problem(
+    job: &JobHealth,
+    subject: &str,
+    name: &str,
+    fault: &Fault,
+    say: Localiser,
+) -> Problem {
     let name = quoted(name);
     let title = quoted(&job.title);
     let cause = say.of(

@@ -16,7 +16,10 @@ pub(crate) const KIND: &str = "key";
 /// in the store, which include those from peers.
 pub(crate) fn is_replaced(folder: &Path, known: &Agency) -> bool {
     // The public status calls this, so the usual case verifies no signatures.
-    let Some((last, earlier @ [_, ..])) = known.statements().split_last() else { return false };
+    let Some((last, earlier)) = known.statements().split_last() else { return false };
+    if earlier.is_empty() {
+        return false;
+    }
     let file = folder.join(identity::rotation_name(earlier.len()));
     if fs::read(file).is_ok_and(|statement| statement == *last) {
         return false;
@@ -27,13 +30,19 @@ pub(crate) fn is_replaced(folder: &Path, known: &Agency) -> bool {
 
 /// Returns the problems with the keys in a data folder.
 pub(crate) fn find(folder: &Path, known: Option<&Agency>, say: Localiser) -> Vec<Problem> {
-    let replaced = known.filter(|known| is_replaced(folder, known)).map(|it| replaced(it, say));
-    let others = [unusable(folder, say), unencrypted(folder, say), recovered(folder, say)];
+    let replaced = known
+        .filter(|known| is_replaced(folder, known))
+        .map(|known| replaced_key_problem(known, say));
+    let others = [
+        unusable_key_problem(folder, say),
+        unencrypted_keys_problem(folder, say),
+        recovery_notice(folder, say),
+    ];
     replaced.into_iter().chain(others.into_iter().flatten()).collect()
 }
 
 /// Names what peers do not return after a recovery into an empty folder, until the first backup.
-fn recovered(folder: &Path, say: Localiser) -> Option<Problem> {
+fn recovery_notice(folder: &Path, say: Localiser) -> Option<Problem> {
     if !folder.join(data_folder::RECOVERED).exists() || folder.join(data_folder::BACKED_UP).exists()
     {
         return None;
@@ -53,7 +62,7 @@ fn recovered(folder: &Path, say: Localiser) -> Option<Problem> {
     Some(Problem::new(KIND, "recovered", cause, remedy))
 }
 
-fn replaced(known: &Agency, say: Localiser) -> Problem {
+fn replaced_key_problem(known: &Agency, say: Localiser) -> Problem {
     let cause = say.of(
         "Organisationen har bytt nyckel, och den här webbplatsen har bara den gamla. Den kan \
          varken publicera eller dra tillbaka något.",
@@ -70,7 +79,7 @@ fn replaced(known: &Agency, say: Localiser) -> Problem {
     Problem::new(KIND, "replaced", cause, remedy).urgent().since(known.current().issued_at)
 }
 
-fn unusable(folder: &Path, say: Localiser) -> Option<Problem> {
+fn unusable_key_problem(folder: &Path, say: Localiser) -> Option<Problem> {
     let error = key_check::verify(folder, None).err()?;
     let cause = say.of(
         "En av organisationens nyckelfiler saknas, är skadad eller kan läsas av andra.",
@@ -86,7 +95,7 @@ fn unusable(folder: &Path, say: Localiser) -> Option<Problem> {
 }
 
 /// Encryption is optional, but one unencrypted key defeats the encryption of the others.
-fn unencrypted(folder: &Path, say: Localiser) -> Option<Problem> {
+fn unencrypted_keys_problem(folder: &Path, say: Localiser) -> Option<Problem> {
     let names = key_check::key_files(folder).ok()?;
     let (encrypted, plain): (Vec<_>, Vec<_>) =
         names.into_iter().partition(|name| key_file::is_locked(&folder.join(name)));
@@ -113,7 +122,7 @@ mod tests {
     fn a_recovered_folder_is_a_problem_until_its_first_backup() {
         let folder = tempfile::tempdir().unwrap();
         let english = Localiser(dela_catalogue::language::Language::English);
-        let has_problem = || recovered(folder.path(), english).is_some();
+        let has_problem = || recovery_notice(folder.path(), english).is_some();
         assert!(!has_problem());
 
         fs::write(folder.path().join(data_folder::RECOVERED), "").unwrap();

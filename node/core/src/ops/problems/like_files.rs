@@ -45,10 +45,11 @@ fn undecided(index: &Index) -> Result<Vec<EntityId>, IndexError> {
     let mut datasets = Vec::new();
     for record in index.reader().records_of_kind(&agency, RecordKind::Editions) {
         let Ok(Editions { dataset, files }) = Editions::decode(record?.body()) else { continue };
-        if files.len() > 1
-            && !marks.is_listed(&dataset)
-            && !index.groups_among(DatasetKey { agency, dataset }, &files)?.undecided().is_empty()
-        {
+        if files.len() <= 1 || marks.is_listed(&dataset) {
+            continue;
+        }
+        let groups = index.groups_among(DatasetKey { agency, dataset }, &files)?;
+        if !groups.undecided().is_empty() {
             datasets.push(dataset);
         }
     }

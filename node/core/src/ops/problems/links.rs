@@ -15,9 +15,9 @@ pub(crate) fn find(links: &Links, say: Localiser) -> Vec<Problem> {
     let list = links.own_list();
     let mut problems = Vec::new();
     if list.is_on {
-        problems.extend(list.links.iter().filter_map(|link| problem(link, say)));
+        problems.extend(list.links.iter().filter_map(|link| link_problem(link, say)));
         problems.extend(links.own_held().into_iter().filter_map(|link| {
-            let cause = not_fetched((quoted(&link.address), quoted(&link.title)), say);
+            let cause = not_fetched_cause((quoted(&link.address), quoted(&link.title)), say);
             let remedy = say.of(
             "Det är oklart om filen är offentlig. Ange dess åtkomst i datamängden eller källan.",
             "It is unclear whether the file is public. State its access in the dataset or source.",
@@ -28,14 +28,15 @@ pub(crate) fn find(links: &Links, say: Localiser) -> Vec<Problem> {
         }));
     }
 
-    problems.extend(links.stopped_by_restore().iter().map(|link| unknown_edition(link, say)));
+    problems
+        .extend(links.stopped_by_restore().iter().map(|link| unknown_edition_problem(link, say)));
     if links.surplus() > 0 {
-        problems.push(too_many(links.surplus(), say));
+        problems.push(too_many_links_problem(links.surplus(), say));
     }
     problems
 }
 
-fn too_many(surplus: usize, say: Localiser) -> Problem {
+fn too_many_links_problem(surplus: usize, say: Localiser) -> Problem {
     let cause = say.of(
         format!("{surplus} länkar hämtas inte, eftersom gränsen är {LINKS_MAX} länkar."),
         format!("{surplus} links are not fetched, because the limit is {LINKS_MAX} links."),
@@ -44,7 +45,7 @@ fn too_many(surplus: usize, say: Localiser) -> Problem {
     Problem::new(KIND, "too-many", cause, remedy)
 }
 
-fn unknown_edition(link: &DeclaredLink, say: Localiser) -> Problem {
+fn unknown_edition_problem(link: &DeclaredLink, say: Localiser) -> Problem {
     let name = quoted(&link.file_name);
     let title = quoted(&link.title);
     let cause = say.of(
@@ -68,17 +69,17 @@ fn unknown_edition(link: &DeclaredLink, say: Localiser) -> Problem {
     Problem::new(KIND, &subject, cause, remedy).about(link.dataset)
 }
 
-fn problem(link: &Link, say: Localiser) -> Option<Problem> {
+fn link_problem(link: &Link, say: Localiser) -> Option<Problem> {
     let names = || (quoted(&link.address), quoted(&link.title));
     let was_shared = link.shared_at.is_some();
     let (cause, remedy) = match link.state {
-        LinkState::Gone => broken(names(), say),
+        LinkState::Gone => broken_cause_and_remedy(names(), say),
         LinkState::NoRoom => {
             let remedy = say.of(
                 "Utrymmet för hämtade filer är slut. Höj `link_bytes` i inställningarna.",
                 "The space for fetched files is used up. Raise `link_bytes` in the settings.",
             );
-            (not_fetched(names(), say), remedy)
+            (not_fetched_cause(names(), say), remedy)
         }
         LinkState::TooLarge | LinkState::Refused if was_shared => {
             let remedy = say.of(
@@ -86,7 +87,7 @@ fn problem(link: &Link, say: Localiser) -> Option<Problem> {
                 "Readers get an older edition. The Links page has the reason. See also `dela \
                  links`.",
             );
-            (not_fetched(names(), say), remedy)
+            (not_fetched_cause(names(), say), remedy)
         }
         _ => return None,
     };
@@ -95,7 +96,7 @@ fn problem(link: &Link, say: Localiser) -> Option<Problem> {
     Some(problem.about(link.dataset).with_detail(link.reason.clone()))
 }
 
-fn broken((address, title): (String, String), say: Localiser) -> (String, String) {
+fn broken_cause_and_remedy((address, title): (String, String), say: Localiser) -> (String, String) {
     let cause = say.of(
         format!("Länken {address} i ”{title}” är trasig."),
         format!("The link {address} in \"{title}\" is broken."),
@@ -109,7 +110,7 @@ fn broken((address, title): (String, String), say: Localiser) -> (String, String
     (cause, remedy)
 }
 
-fn not_fetched((address, title): (String, String), say: Localiser) -> String {
+fn not_fetched_cause((address, title): (String, String), say: Localiser) -> String {
     say.of(
         format!("Filen på länken {address} i ”{title}” kan inte hämtas."),
         format!("The file at the link {address} in \"{title}\" cannot be fetched."),

@@ -22,7 +22,7 @@ pub(crate) fn find(
     let mut claims = index.claims_on_own()?;
     claims.sort_by_key(|claim| !claim.is_likely);
     let mut problems: Vec<_> =
-        claims.iter().take(CLAIMS_MAX).map(|claim| unanswered(claim, say)).collect();
+        claims.iter().take(CLAIMS_MAX).map(|claim| unanswered_claim_problem(claim, say)).collect();
 
     for (lister, marks) in index.listers()?.iter().filter(|(lister, _)| !index.has_left(lister)) {
         let claims = index.open_claims((lister, marks), &index.own())?;
@@ -30,38 +30,38 @@ pub(crate) fn find(
         if let Some((listed, _)) = claims.iter().max_by_key(|(_, count)| *count) {
             let (listed_name, _) = listed.top();
             let names = (quoted(&index.profile(lister)?.name), quoted(listed_name));
-            problems.push(also_listed(&lister.to_string(), names, datasets, say));
+            problems.push(also_listed_problem(&lister.to_string(), names, datasets, say));
         }
         let unclaimed = index.unclaimed_listings((lister, marks), &index.own())?;
         if unclaimed > 0 {
             let name = quoted(&index.profile(lister)?.name);
-            problems.push(listed_for_you(&lister.to_string(), &name, unclaimed, say));
+            problems.push(listed_for_you_problem(&lister.to_string(), &name, unclaimed, say));
         }
         let waiting = index.waiting_claims((lister, marks), &index.own())?;
         if waiting > 0 {
             let name = quoted(&index.profile(lister)?.name);
-            problems.push(still_listed(&lister.to_string(), &name, waiting, say));
+            problems.push(still_listed_problem(&lister.to_string(), &name, waiting, say));
         }
     }
 
     let marks = index.own_marks()?;
-    let managed = publisher.shares().of_kind(|kind| kind != ShareKind::Own);
-    let orphans = marks
+    let in_listed_sources = publisher.shares().of_kind(|kind| kind != ShareKind::Own);
+    let datasets_without_source = marks
         .entries()
-        .filter(|(mark, _)| mark.is_dataset && !managed.contains(&mark.entry))
+        .filter(|(mark, _)| mark.is_dataset && !in_listed_sources.contains(&mark.entry))
         .count();
-    if orphans > 0 {
-        problems.push(without_source(orphans, say));
+    if datasets_without_source > 0 {
+        problems.push(without_source_problem(datasets_without_source, say));
     }
 
     let no_room = index.links().listed_files(now()).no_room;
     if no_room > 0 {
-        problems.push(full(no_room, say));
+        problems.push(no_room_problem(no_room, say));
     }
     Ok(problems)
 }
 
-fn unanswered(claim: &MemberClaim, say: Localiser) -> Problem {
+fn unanswered_claim_problem(claim: &MemberClaim, say: Localiser) -> Problem {
     let member = quoted(&claim.member_name);
     let organisation = quoted(&claim.organisation);
     let count = claim.datasets;
@@ -78,7 +78,7 @@ fn unanswered(claim: &MemberClaim, say: Localiser) -> Problem {
     Problem::new(KIND, &subject, cause, remedy).urgent()
 }
 
-fn also_listed(
+fn also_listed_problem(
     subject: &str,
     (lister, organisation): (String, String),
     count: u64,
@@ -95,7 +95,7 @@ fn also_listed(
     Problem::new(KIND, &format!("listed-by {subject}"), cause, remedy)
 }
 
-fn listed_for_you(subject: &str, lister: &str, count: u64, say: Localiser) -> Problem {
+fn listed_for_you_problem(subject: &str, lister: &str, count: u64, say: Localiser) -> Problem {
     let cause = say.of(
         format!("{lister} listar era datamängder ({count}) från en katalog. Om ni laddar upp samma data kan de räknas två gånger."),
         format!("{lister} lists your datasets ({count}) from a catalogue. If you upload the same data, they may be counted twice."),
@@ -107,7 +107,7 @@ fn listed_for_you(subject: &str, lister: &str, count: u64, say: Localiser) -> Pr
     Problem::new(KIND, &format!("yours-listed-by {subject}"), cause, remedy)
 }
 
-fn still_listed(subject: &str, lister: &str, count: u64, say: Localiser) -> Problem {
+fn still_listed_problem(subject: &str, lister: &str, count: u64, say: Localiser) -> Problem {
     let cause = say.of(
         format!("{lister} listar fortfarande datamängder ({count}) som ni publicerar, eftersom deras rader annars skulle försvinna ur gemensamma tabeller."),
         format!("{lister} still lists datasets ({count}) that you publish, because their rows would otherwise leave combined tables."),
@@ -119,7 +119,7 @@ fn still_listed(subject: &str, lister: &str, count: u64, say: Localiser) -> Prob
     Problem::new(KIND, &format!("still-listed-by {subject}"), cause, remedy)
 }
 
-fn without_source(count: usize, say: Localiser) -> Problem {
+fn without_source_problem(count: usize, say: Localiser) -> Problem {
     let cause = say.of(
         format!(
             "Listade datamängder ({count}) saknar källa, så varken de eller deras filer uppdateras."
@@ -135,7 +135,7 @@ fn without_source(count: usize, say: Localiser) -> Problem {
     Problem::new(KIND, "without-source", cause, remedy).urgent()
 }
 
-fn full(count: u64, say: Localiser) -> Problem {
+fn no_room_problem(count: u64, say: Localiser) -> Problem {
     let cause = say.of(
         format!(
             "Filer i listade datamängder ({count}) får inte plats, och går därför inte att söka i."

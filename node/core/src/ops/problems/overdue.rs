@@ -89,7 +89,7 @@ pub(crate) fn find(
     let mut problems = Vec::new();
     for dataset in datasets.iter().filter(|dataset| !index.hidden().hides(&dataset.id)) {
         if time.is_future(dataset.edition_at) {
-            problems.push(misdated(dataset, say));
+            problems.push(misdated_problem(dataset, say));
             continue;
         }
 
@@ -97,7 +97,7 @@ pub(crate) fn find(
             dataset.leading_file.as_ref().and_then(|file| checks.get(dataset.id, file));
         let deadline = checked_at.map_or(dataset.deadline, |at| dataset.deadline.renewed(at));
         if deadline.is_missed(now) {
-            problems.push(problem(dataset, deadline, say));
+            problems.push(overdue_problem(dataset, deadline, say));
         }
     }
     Ok(problems)
@@ -108,7 +108,7 @@ fn title_of(dataset: &ScheduledDataset, say: Localiser) -> String {
     title.map_or_else(|| dataset.id.short(), quoted)
 }
 
-fn misdated(dataset: &ScheduledDataset, say: Localiser) -> Problem {
+fn misdated_problem(dataset: &ScheduledDataset, say: Localiser) -> Problem {
     let title = title_of(dataset, say);
     let date = day(dataset.edition_at);
     let cause = say.of(
@@ -122,7 +122,11 @@ fn misdated(dataset: &ScheduledDataset, say: Localiser) -> Problem {
     Problem::new(KIND, &dataset.id.to_string(), cause, remedy).about(dataset.id)
 }
 
-fn problem(dataset: &ScheduledDataset, deadline: UpdateDeadline, say: Localiser) -> Problem {
+fn overdue_problem(
+    dataset: &ScheduledDataset,
+    deadline: UpdateDeadline,
+    say: Localiser,
+) -> Problem {
     let title = title_of(dataset, say);
     let expected = day(deadline.expected_at);
     let cause = say.of(

@@ -10,6 +10,7 @@ use crate::ops::health::Localiser;
 use crate::publish::periods::day_of;
 use crate::publish::{PublishError, Publisher};
 use crate::query::calendar::{Calendar, CalendarPeriod, PeriodState, period_label};
+use crate::query::file_groups::MultiFileTable;
 use crate::query::specifications::DatasetKey;
 use crate::query::{Index, IndexError, VersionedCache};
 
@@ -45,14 +46,18 @@ pub(crate) fn find(
     let Some(catalogue) = index.reader().catalogue(&index.own()) else { return Ok(Vec::new()) };
     let today = day_of(now);
     let faults =
-        cache.get((catalogue.set.digest(), today), (), || faults(index, publisher, today))?;
+        cache.get((catalogue.set.digest(), today), (), || find_faults(index, publisher, today))?;
     Ok(faults
         .iter()
         .map(|fault| fault.problem(&publisher.dataset_title(fault.dataset), say))
         .collect())
 }
 
-fn faults(index: &Index, publisher: &Publisher, today: i64) -> Result<Vec<Fault>, PublishError> {
+fn find_faults(
+    index: &Index,
+    publisher: &Publisher,
+    today: i64,
+) -> Result<Vec<Fault>, PublishError> {
     let agency = index.own();
     let mut found = Vec::new();
     for record in index.reader().records_of_kind(&agency, RecordKind::Editions) {
@@ -63,50 +68,62 @@ fn faults(index: &Index, publisher: &Publisher, today: i64) -> Result<Vec<Fault>
 
         for table in groups.tables() {
             let proposed = publisher.review().proposed_calendar(&groups, &table)?;
-            let Some(calendar) = table.calendar.as_ref().or(proposed.as_ref()) else { continue };
-            let mut by_state = faulty_periods(calendar, today);
-            if table.calendar.is_some() {
-                // The state `None` stands for the files whose period is unknown.
-                by_state.push((None, calendar.undated.clone()));
-            }
-
-            let fault = |(state, names)| Fault {
-                dataset,
-                table: table.name.clone(),
-                state,
-                names,
-                may_be_snapshots: false,
-            };
-            if proposed.as_ref().is_some_and(|proposal| proposal.has_snapshots) {
-                found.push(Fault { may_be_snapshots: true, ..fault((None, Vec::new())) });
-            }
-            let faults = by_state.into_iter().filter(|(_, names)| !names.is_empty());
-            found.extend(faults.map(fault));
+            found.extend(table_faults(dataset, &table, proposed.as_ref(), today));
         }
     }
     Ok(found)
 }
 
-/// Returns the periods that need a person, the latest first.
-fn faulty_periods(calendar: &Calendar, today: i64) -> Vec<(Option<PeriodState>, Vec<String>)> {
-    let needs_person = |period: &&CalendarPeriod<'_>| {
-        let mut short = period.parts.iter().filter(|part| part.is_short());
-        let is_unseen =
-            short.any(|part| !part.is_confirmed && part.period.last + EXPORT_DAYS < today);
-        match period.state {
-            PeriodState::Whole => false,
-            // A short part may lack whole periods, as the year to date does.
-            PeriodState::Partial | PeriodState::Missing => is_unseen || period.parts.is_empty(),
-            PeriodState::Doubled => true,
-        }
+/// Returns the faults of one table, by its stated calendar or else by the `proposed` one.
+fn table_faults(
+    dataset: EntityId,
+    table: &MultiFileTable,
+    proposed: Option<&Calendar>,
+    today: i64,
+) -> Vec<Fault> {
+    let Some(calendar) = table.calendar.as_ref().or(proposed) else { return Vec::new() };
+    let fault = |state, names| Fault {
+        dataset,
+        table: table.name.clone(),
+        state,
+        names,
+        may_be_snapshots: false,
     };
+
+    let mut faults = Vec::new();
+    if proposed.is_some_and(|proposal| proposal.has_snapshots) {
+        faults.push(Fault { may_be_snapshots: true, ..fault(None, Vec::new()) });
+    }
     let periods = calendar.periods();
-    let of_state = |state| {
+    for state in [PeriodState::Missing, PeriodState::Partial, PeriodState::Doubled] {
+        let latest_first = periods.iter().rev();
         let faulty =
-            periods.iter().rev().filter(needs_person).filter(|period| period.state == state);
-        (Some(state), faulty.map(|period| period_label(period.days)).collect())
-    };
-    [PeriodState::Missing, PeriodState::Partial, PeriodState::Doubled].map(of_state).into()
+            latest_first.filter(|period| period.state == state && needs_person(period, today));
+        let labels: Vec<String> = faulty.map(|period| period_label(period.days)).collect();
+        if !labels.is_empty() {
+            faults.push(fault(Some(state), labels));
+        }
+    }
+    // A fault without a state lists the files whose period is unknown.
+    if table.calendar.is_some() && !calendar.undated.is_empty() {
+        faults.push(fault(None, calendar.undated.clone()));
+    }
+    faults
+}
+
+/// Returns whether somebody must correct or confirm a period.
+fn needs_person(period: &CalendarPeriod<'_>, today: i64) -> bool {
+    let mut short_parts = period.parts.iter().filter(|part| part.is_short());
+    let has_overdue_short_part =
+        short_parts.any(|part| !part.is_confirmed && part.period.last + EXPORT_DAYS < today);
+    match period.state {
+        PeriodState::Whole => false,
+        // A short part may lack whole periods, as the year to date does.
+        PeriodState::Partial | PeriodState::Missing => {
+            has_overdue_short_part || period.parts.is_empty()
+        }
+        PeriodState::Doubled => true,
+    }
 }
 
 impl Fault {
@@ -171,8 +188,11 @@ impl Fault {
             format!("Du kan också köra `dela table {dataset}`."),
             format!("You can also run `dela table {dataset}`."),
         );
-        let other = if self.may_be_snapshots { "kind" } else { "undated" };
-        let state = self.state.map_or(other, PeriodState::name);
+        let state = match self.state {
+            Some(state) => state.name(),
+            None if self.may_be_snapshots => "kind",
+            None => "undated",
+        };
         let subject = format!("{dataset} {} {state}", self.table);
         Problem::new(KIND, &subject, cause, format!("{remedy} {command}")).about(dataset)
     }

@@ -46,11 +46,11 @@ pub(crate) fn specifications(index: &Index, say: Localiser) -> Result<Vec<Proble
         return Ok(problems);
     }
     for specification in index.specifications()? {
-        let has_chosen = !specification.definition.population.dataset.is_empty();
-        if specification.agency != index.own()
-            || !has_chosen
-            || index.population_publisher(&specification)?.is_some()
-        {
+        let names_population = !specification.definition.population.dataset.is_empty();
+        let is_own = specification.agency == index.own();
+        let lacks_population =
+            is_own && names_population && index.population_publisher(&specification)?.is_none();
+        if !lacks_population {
             continue;
         }
 

@@ -25,9 +25,9 @@ pub(crate) fn find(sources: &[Source], now: Timestamp, say: Localiser) -> Vec<Pr
         if !source.paused
             && let Some(error) = &source.error
         {
-            found.push(failing(source, error, now, say));
+            found.push(failing_source_problem(source, error, now, say));
         }
-        found.extend(suspicious(source, say));
+        found.extend(suspicious_loss_problem(source, say));
     }
     found
 }
@@ -41,7 +41,7 @@ pub(crate) fn cut_off(sources: &Sources, say: Localiser) -> Vec<Problem> {
         if count == 0 || listing.base.listed == Some(true) {
             continue;
         }
-        let name = name(&source);
+        let name = id_and_host(&source);
         let cause = say.of(
             format!("Källan {name} räknar upp datamängder ({count}) som den inte längre beskriver. De ligger kvar, men uppdateras inte."),
             format!("The source {name} names datasets ({count}) that it no longer describes. They stay, but are not updated."),
@@ -55,9 +55,14 @@ pub(crate) fn cut_off(sources: &Sources, say: Localiser) -> Vec<Problem> {
     found
 }
 
-fn failing(source: &Source, error: &SourceError, now: Timestamp, say: Localiser) -> Problem {
+fn failing_source_problem(
+    source: &Source,
+    error: &SourceError,
+    now: Timestamp,
+    say: Localiser,
+) -> Problem {
     let id = &source.id;
-    let name = name(source);
+    let name = id_and_host(source);
     let is_refused = !error.findings.is_empty();
     let cause = if is_refused {
         say.of(
@@ -93,10 +98,10 @@ fn failing(source: &Source, error: &SourceError, now: Timestamp, say: Localiser)
     problem.since(since).with_detail(error.reason.clone())
 }
 
-fn suspicious(source: &Source, say: Localiser) -> Option<Problem> {
+fn suspicious_loss_problem(source: &Source, say: Localiser) -> Option<Problem> {
     let waiting = source.waiting.as_ref().filter(|waiting| waiting.suspicion.is_some())?;
     let id = &source.id;
-    let name = name(source);
+    let name = id_and_host(source);
     let count = waiting.datasets;
 
     let cause = say.of(
@@ -117,7 +122,7 @@ fn suspicious(source: &Source, say: Localiser) -> Option<Problem> {
 }
 
 /// Returns the id and the host of a source.
-fn name(source: &Source) -> String {
+fn id_and_host(source: &Source) -> String {
     let place = source.address.split_once("://").map_or("", |(_, place)| place);
     let authority = place.split(['/', '?', '#']).next().unwrap_or_default();
     format!("{} ({})", source.id, quoted(authority.rsplit('@').next().unwrap_or_default()))

@@ -60,20 +60,27 @@ impl DamageCheck {
     /// Returns the damage. Between scans only the known findings are checked, so that a repair
     /// ends its problem at once.
     fn current(&self, data: &Path, depth: Depth) -> Vec<Damage> {
-        let examine = |known: Damage| damage::examine(data, known.path, known.declaration);
-        let mut last = self.state.lock();
-        let recent =
-            last.take().filter(|scan| depth == Depth::Quick && scan.at.elapsed() < SCAN_EVERY);
-        let scan = last.insert(match recent {
-            Some(Scan { at, found }) => {
-                Scan { at, found: found.into_iter().filter_map(examine).collect() }
+        let still_damaged = |known: Vec<Damage>| -> Vec<Damage> {
+            known
+                .into_iter()
+                .filter_map(|known| damage::examine(data, known.path, known.declaration))
+                .collect()
+        };
+
+        // Between scans only the known findings are checked, so that a repair ends its problem at once.
+        let mut last_scan = self.state.lock();
+        let scan = match last_scan.take() {
+            Some(scan) if depth == Depth::Quick && scan.at.elapsed() < SCAN_EVERY => {
+                Scan { at: scan.at, found: still_damaged(scan.found) }
             }
-            None => Scan { at: Instant::now(), found: damage::find(data) },
-        });
+            _ => Scan { at: Instant::now(), found: damage::find(data) },
+        };
+        let scan = last_scan.insert(scan);
+
         let mut editions = self.editions.lock();
         editions.retain(|known| data.join(&known.path).exists());
         if depth == Depth::Thorough {
-            *editions = std::mem::take(&mut *editions).into_iter().filter_map(examine).collect();
+            *editions = still_damaged(std::mem::take(&mut *editions));
         }
         [scan.found.as_slice(), &editions].concat()
     }

@@ -15,7 +15,7 @@ use crate::files::table_columns::{included_sheets, layout_of};
 use crate::files::tables::edition_schema;
 use crate::ops::health::Localiser;
 use crate::publish::Publisher;
-use crate::query::file_groups::MultiFileTable;
+use crate::query::file_groups::{FileGroups, MultiFileTable};
 use crate::query::specifications::DatasetKey;
 use crate::query::{Index, IndexError, VersionedCache};
 
@@ -57,14 +57,14 @@ pub(crate) fn find(
     say: Localiser,
 ) -> Result<Vec<Problem>, IndexError> {
     let Some(catalogue) = index.reader().catalogue(&index.own()) else { return Ok(Vec::new()) };
-    let faults = cache.get(catalogue.set.digest(), (), || faults(index))?;
+    let faults = cache.get(catalogue.set.digest(), (), || find_faults(index))?;
     let problem = |(dataset, fault): &(EntityId, Fault)| {
         fault.problem(*dataset, &quoted(&publisher.dataset_title(*dataset)), say)
     };
     Ok(faults.iter().map(problem).collect())
 }
 
-fn faults(index: &Index) -> Result<Vec<(EntityId, Fault)>, IndexError> {
+fn find_faults(index: &Index) -> Result<Vec<(EntityId, Fault)>, IndexError> {
     let agency = index.own();
     let marks = index.own_marks()?;
     let mut found = Vec::new();
@@ -78,47 +78,61 @@ fn faults(index: &Index) -> Result<Vec<(EntityId, Fault)>, IndexError> {
         let groups = index.groups_among(DatasetKey { agency, dataset }, &files)?;
         let tables: Vec<_> = groups.tables().filter(|table| table.files.len() > 1).collect();
 
-        let mut with_totals = BTreeMap::<String, Vec<String>>::new();
-        let mut unreadable = Vec::new();
-        let mut misread = Vec::new();
-        for file in &files {
-            let is_part = tables.iter().any(|table| table.has(&file.name));
-            if is_part && !file.has_table() {
-                unreadable.push(file.name.clone());
-            }
-            let Some(main) = main_schema(index, named, file)? else { continue };
-            let is_confirmed = main.status == Status::Confirmed;
-            let is_misreading =
-                || main.warnings.iter().any(|warning| warning.is_any_of(&MISREADINGS));
-            if is_part && !is_confirmed && is_misreading() {
-                misread.push(file.name.clone());
-            }
-            // Whoever has confirmed a lone file has seen the warning, and can see the row.
-            if has_total(&main) && (is_part || !is_confirmed) {
-                let address = match tables.iter().find(|table| table.has(&file.name)) {
-                    Some(table) => table.address.clone(),
-                    None => groups.address_of(&file.name),
-                };
-                with_totals.entry(address).or_default().push(file.name.clone());
-            }
-        }
-        for (address, files) in with_totals {
-            found.push((dataset, Fault::TotalRows { address, files }));
-        }
-        if !misread.is_empty() {
-            found.push((dataset, Fault::Misread(misread)));
-        }
-        if !unreadable.is_empty() {
-            found.push((dataset, Fault::Unreadable(unreadable)));
-        }
-
+        let faults = file_faults(index, named, &files, &groups, &tables)?;
+        found.extend(faults.into_iter().map(|fault| (dataset, fault)));
         for table in &tables {
             let parts: Vec<&DataFile> = files.iter().filter(|file| table.has(&file.name)).collect();
             let layout = layout_of(index, named, &parts, &table.renamed)?;
-            found.extend(split_column(table, &layout).map(|fault| (dataset, fault)));
+            found.extend(find_split_column(table, &layout).map(|fault| (dataset, fault)));
         }
     }
     Ok(found)
+}
+
+/// Returns the faults in single files of a dataset. `tables` are those that have several files.
+fn file_faults(
+    index: &Index,
+    named: DatasetRef,
+    files: &[DataFile],
+    groups: &FileGroups<'_>,
+    tables: &[MultiFileTable],
+) -> Result<Vec<Fault>, IndexError> {
+    let mut with_totals_by_address = BTreeMap::<String, Vec<String>>::new();
+    let mut unreadable = Vec::new();
+    let mut misread = Vec::new();
+    for file in files {
+        let table = tables.iter().find(|table| table.has(&file.name));
+        let is_part = table.is_some();
+        if is_part && !file.has_table() {
+            unreadable.push(file.name.clone());
+        }
+
+        let Some(schema) = main_schema(index, named, file)? else { continue };
+        let is_confirmed = schema.status == Status::Confirmed;
+        let may_be_misread = schema.warnings.iter().any(|warning| warning.is_any_of(&MISREADINGS));
+        if is_part && !is_confirmed && may_be_misread {
+            misread.push(file.name.clone());
+        }
+        // Whoever has confirmed a lone file has seen the warning, and can see the row.
+        if has_total(&schema) && (is_part || !is_confirmed) {
+            let address = match table {
+                Some(table) => table.address.clone(),
+                None => groups.address_of(&file.name),
+            };
+            with_totals_by_address.entry(address).or_default().push(file.name.clone());
+        }
+    }
+
+    let with_totals = with_totals_by_address.into_iter();
+    let mut faults: Vec<_> =
+        with_totals.map(|(address, files)| Fault::TotalRows { address, files }).collect();
+    if !misread.is_empty() {
+        faults.push(Fault::Misread(misread));
+    }
+    if !unreadable.is_empty() {
+        faults.push(Fault::Unreadable(unreadable));
+    }
+    Ok(faults)
 }
 
 fn main_schema(
@@ -136,14 +150,14 @@ fn has_total(schema: &TableSchema) -> bool {
 }
 
 /// Finds two columns of numbers of which every part has exactly one.
-fn split_column(table: &MultiFileTable, layout: &Layout) -> Option<Fault> {
-    let mut holders = BTreeMap::<&str, BTreeSet<usize>>::new();
-    let mut readable = BTreeSet::new();
-    for place in 0..layout.files.len() {
-        for (_, sheet) in included_sheets(layout, place) {
-            readable.insert(place);
+fn find_split_column(table: &MultiFileTable, layout: &Layout) -> Option<Fault> {
+    let mut files_by_column = BTreeMap::<&str, BTreeSet<usize>>::new();
+    let mut readable_files = BTreeSet::new();
+    for file_index in 0..layout.files.len() {
+        for (_, sheet) in included_sheets(layout, file_index) {
+            readable_files.insert(file_index);
             for (name, _) in sheet.names() {
-                holders.entry(name).or_default().insert(place);
+                files_by_column.entry(name).or_default().insert(file_index);
             }
         }
     }
@@ -151,17 +165,20 @@ fn split_column(table: &MultiFileTable, layout: &Layout) -> Option<Fault> {
     // Staff keep a column apart by giving it its own name.
     let is_stated =
         |name: &str| table.renamed.iter().any(|(from, _)| column_key(from) == column_key(name));
-    let numbers = layout.definition.columns.iter().filter(|term| term.kind == Kind::Number);
-    let partial: Vec<(&str, &BTreeSet<usize>)> = numbers
-        .filter_map(|term| Some((term.name.as_str(), holders.get(term.name.as_str())?)))
-        .filter(|(name, files)| files.len() < readable.len() && !is_stated(name))
+    let number_columns = layout.definition.columns.iter().filter(|term| term.kind == Kind::Number);
+    let partial_columns: Vec<(&str, &BTreeSet<usize>)> = number_columns
+        .filter_map(|term| Some((term.name.as_str(), files_by_column.get(term.name.as_str())?)))
+        .filter(|(name, files)| files.len() < readable_files.len() && !is_stated(name))
         .collect();
 
-    partial.iter().enumerate().find_map(|(place, (earlier, own))| {
+    partial_columns.iter().enumerate().find_map(|(position, (earlier, earlier_files))| {
+        // Every file has exactly one of the two columns.
         let complements = |other: &BTreeSet<usize>| {
-            own.is_disjoint(other) && own.len() + other.len() == readable.len()
+            earlier_files.is_disjoint(other)
+                && earlier_files.len() + other.len() == readable_files.len()
         };
-        let (later, _) = partial[place + 1..].iter().find(|(_, other)| complements(other))?;
+        let (later, _) =
+            partial_columns[position + 1..].iter().find(|(_, other)| complements(other))?;
         Some(Fault::SplitColumn {
             table: table.name.clone(),
             earlier: (*earlier).to_owned(),
@@ -170,7 +187,7 @@ fn split_column(table: &MultiFileTable, layout: &Layout) -> Option<Fault> {
     })
 }
 
-fn listed(files: &[String]) -> String {
+fn list_files(files: &[String]) -> String {
     let names = quoted(&files[..files.len().min(NAMED_MAX)].join(", "));
     if files.len() > NAMED_MAX { format!("{names} … ({})", files.len()) } else { names }
 }
@@ -179,7 +196,7 @@ impl Fault {
     fn problem(&self, dataset: EntityId, title: &str, say: Localiser) -> Problem {
         let (subject, cause, remedy) = match self {
             Self::TotalRows { address, files } => {
-                let files = listed(files);
+                let files = list_files(files);
                 let cause = say.of(
                     format!("I ”{title}” slutar {files} med en summarad, så summor blir för höga."),
                     format!(
@@ -193,7 +210,7 @@ impl Fault {
                 (format!("{address} totals"), cause, remedy)
             }
             Self::Misread(files) => {
-                let files = listed(files);
+                let files = list_files(files);
                 let cause = say.of(
                     format!("I ”{title}” kan rader i {files} vara fel lästa, vilket alla summor varnar för."),
                     format!("In \"{title}\", rows of {files} may be misread, and every sum warns of that."),
@@ -205,7 +222,7 @@ impl Fault {
                 ("misread".to_owned(), cause, remedy)
             }
             Self::Unreadable(files) => {
-                let files = listed(files);
+                let files = list_files(files);
                 let cause = say.of(
                     format!("I ”{title}” går {files} inte att läsa som en tabell, så summor blir för låga."),
                     format!("In \"{title}\", {files} cannot be read as a table, so sums are too low."),

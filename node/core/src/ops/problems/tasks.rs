@@ -18,7 +18,9 @@ pub(crate) fn survey(monitor: &TaskMonitor, survey: &mut Survey, say: Localiser)
         let work = status.work;
         let Some(failures) = status.lasting_failures() else {
             // A restart does not end a problem; only a success does.
-            survey.unchecked.extend((!status.is_working()).then(|| format!("{KIND}-{}", work.id)));
+            if !status.is_working() {
+                survey.unchecked.push(format!("{KIND}-{}", work.id));
+            }
             continue;
         };
         let cause = say.of(

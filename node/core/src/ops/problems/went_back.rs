@@ -165,7 +165,8 @@ pub fn describe(flag: &WentBack, language: Language) -> [String; 2] {
         (flag.count(LINKS), say.of("länkkontrollen", "link checks")),
         (flag.count(EXPECTED_MEMBERS), say.of("automatiska röster", "automatic votes")),
     ];
-    let waiting: Vec<_> = kinds.into_iter().filter(|kind| kind.0 > 0).map(|kind| kind.1).collect();
+    let waiting: Vec<_> =
+        kinds.into_iter().filter(|(count, _)| *count > 0).map(|(_, label)| label).collect();
     if !waiting.is_empty() {
         let list = waiting.join(", ");
         cause.push(
