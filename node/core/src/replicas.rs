@@ -30,6 +30,7 @@ use dela_protocol::file_replicas::{
 };
 use dela_protocol::id::{AgencyId, EntityId, FileId, NodeId};
 use dela_protocol::limits::REPLICA_RULES_MAX;
+use dela_protocol::removal::RemovalSet;
 use parking_lot::{Condvar, Mutex, MutexGuard};
 use tokio::sync::{Notify, mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
@@ -209,6 +210,16 @@ impl Shared {
         spawn_blocking(move || work(&shared)).await.ok()
     }
 
+    /// Refreshes the listings for a visitor, after the visitors that came before.
+    async fn refresh_listings_in_turn(self: &Arc<Self>) {
+        let turn = Arc::clone(&self.visitor_refresh).lock_owned().await;
+        let refresh = move |shared: &Self| {
+            listings::refresh(shared);
+            drop(turn);
+        };
+        self.blocking(refresh).await;
+    }
+
     /// Sends a question to a node. Returns `None` if it is not reached.
     async fn ask(&self, node: NodeId, question: Question) -> Option<Answer> {
         request(&self.requests, |reply| ReplicaRequest { node, question, reply }).await
@@ -221,9 +232,9 @@ impl Shared {
         rule: Option<Rule>,
     ) -> Result<oneshot::Receiver<()>, ReplicasError> {
         let _alone = self.rules_lock.lock();
-        let mut changed = self.state().planner.rules().clone();
-        rules::set(&mut changed, scope, rule)?;
-        rules::write(&self.data.join(data_folder::REPLICA_RULES), &changed)?;
+        let mut new_rules = self.state().planner.rules().clone();
+        rules::set(&mut new_rules, scope, rule)?;
+        rules::write(&self.data.join(data_folder::REPLICA_RULES), &new_rules)?;
         if rule == Some(Rule::Exclude) {
             // The planner does not know the dataset of a replica whose catalogue is missing.
             listings::delete_unlisted(self, None, |_, dataset| scope == Scope::Dataset(*dataset));
@@ -231,11 +242,25 @@ impl Shared {
 
         let (done, applied) = oneshot::channel();
         let mut state = self.state();
-        state.planner.set_rules(changed);
+        state.planner.set_rules(new_rules);
         state.waiting.push(done);
         drop(state);
         self.inputs_changed();
         Ok(applied)
+    }
+}
+
+/// Marks the removals that a former federation has yet to receive.
+fn mark_undelivered_as_waiting(
+    summaries: &mut [RemovalSummary],
+    former: &FormerHolder,
+    set: &RemovalSet,
+) {
+    let undelivered = former.left.undelivered(set);
+    let files: BTreeSet<FileId> = undelivered.iter().map(|removal| removal.file).collect();
+    let datasets: BTreeSet<EntityId> = former.waiting_datasets().collect();
+    for summary in summaries {
+        summary.is_waiting |= files.contains(&summary.file) || datasets.contains(&summary.dataset);
     }
 }
 
@@ -296,13 +321,16 @@ impl Replicas {
 
         scrub::watch_for_damage(&shared);
         let service = || Arc::clone(&shared);
-        tasks.spawn_cancellable("replica listings", listings::follow(service()));
-        tasks.spawn_cancellable("replica planner", runner::run(service()));
-        tasks.spawn_cancellable("replica offer", offer::publish(service()));
-        tasks.spawn_cancellable("replica scrubber", scrub::run(service()));
-        tasks.spawn_cancellable("edition compaction", compaction::run(service()));
-        tasks.spawn_cancellable("removal confirmations", confirmation::collect(service()));
-        tasks.spawn("removal list writer", confirmation::persist(service()));
+        tasks.spawn_cancellable("replica listings", listings::keep_refreshed(service()));
+        tasks.spawn_cancellable("replica planner", runner::run_planner(service()));
+        tasks.spawn_cancellable("replica offer", offer::keep_published(service()));
+        tasks.spawn_cancellable("replica scrubber", scrub::keep_scrubbing(service()));
+        tasks.spawn_cancellable("edition compaction", compaction::keep_compacting(service()));
+        tasks.spawn_cancellable(
+            "removal confirmations",
+            confirmation::collect_confirmations(service()),
+        );
+        tasks.spawn("removal list writer", confirmation::keep_ledger_stored(service()));
         Ok(Self { shared })
     }
 
@@ -323,15 +351,10 @@ impl Replicas {
             let state = shared.state();
             keys.iter().map(|key| state.planner.status(key)).collect()
         };
-        let checked = async {
+        let check_all = async {
             if statuses().iter().any(Option::is_none) {
                 // A file that was published a moment ago is not listed yet.
-                let turn = Arc::clone(&shared.visitor_refresh).lock_owned().await;
-                let refresh = move |shared: &Shared| {
-                    listings::refresh(shared);
-                    drop(turn);
-                };
-                shared.blocking(refresh).await;
+                shared.refresh_listings_in_turn().await;
             }
 
             let mut steps = shared.steps.subscribe();
@@ -351,7 +374,7 @@ impl Replicas {
                 steps.changed().await.ok();
             }
         };
-        tokio::time::timeout(wait, checked).await.ok();
+        tokio::time::timeout(wait, check_all).await.ok();
         statuses()
     }
 
@@ -409,14 +432,7 @@ impl Replicas {
 
         if let Some(set) = index.reader().removals().of(own) {
             for former in FormerHolder::all(data, &set) {
-                let undelivered = former.left.undelivered(&set);
-                let files: BTreeSet<FileId> =
-                    undelivered.iter().map(|removal| removal.file).collect();
-                let datasets: BTreeSet<EntityId> = former.waiting_datasets().collect();
-                for summary in &mut summaries {
-                    summary.is_waiting |=
-                        files.contains(&summary.file) || datasets.contains(&summary.dataset);
-                }
+                mark_undelivered_as_waiting(&mut summaries, &former, &set);
             }
         }
         summaries

@@ -223,7 +223,7 @@ impl Site {
     ) -> Result<Self, SiteError> {
         let SiteSettings { name, logo, accent, email, contact, texts, reviewed, reviewer } =
             settings;
-        let lines = [
+        let one_line_settings = [
             ("name", name),
             ("accent", accent),
             ("email", email),
@@ -231,21 +231,23 @@ impl Site {
             ("reviewed", reviewed),
             ("reviewer", reviewer),
         ];
-        for (setting, text) in lines {
+        for (setting, text) in one_line_settings {
             if text.as_ref().is_some_and(|text| text.chars().count() > SETTING_CHARS_MAX) {
                 return Err(SiteError::Long(setting));
             }
         }
 
-        let day = parsed("reviewed", reviewed.as_ref(), "a date like 2026-11-30", Day::parse)?;
-        let email = parsed("email", email.as_ref(), "an e-mail address", |text| {
+        let review_day =
+            parse_setting("reviewed", reviewed.as_ref(), "a date like 2026-11-30", Day::parse)?;
+        let email = parse_setting("email", email.as_ref(), "an e-mail address", |text| {
             is_email(text).then(|| text.to_owned())
         })?;
-        let page = "a URL that begins with https://";
-        let contact = parsed("contact", contact.as_ref(), page, |text| {
-            is_page(text).then(|| text.to_owned())
+        let wanted_url = "a URL that begins with https://";
+        let contact = parse_setting("contact", contact.as_ref(), wanted_url, |text| {
+            is_web_url(text).then(|| text.to_owned())
         })?;
-        let colour = parsed("accent", accent.as_ref(), "a colour like #0b5563", Colour::parse)?;
+        let colour =
+            parse_setting("accent", accent.as_ref(), "a colour like #0b5563", Colour::parse)?;
 
         Ok(Self {
             name: name.clone().filter(|name| !name.trim().is_empty()),
@@ -254,7 +256,7 @@ impl Site {
             accent: colour.map(Accent::of).transpose()?,
             email,
             contact,
-            review: day.map(|day| Review { day, by: reviewer.clone() }),
+            review: review_day.map(|review_day| Review { day: review_day, by: reviewer.clone() }),
             texts: match texts {
                 Some(path) => read_texts(&folder.join(path))?,
                 None => Vec::new(),
@@ -297,7 +299,9 @@ impl Site {
             let saved = MapSettings { tiles, attribution, ..MapSettings::default() };
             self.tiles = saved.validate().ok().flatten();
         }
-        if let (None, Some(logo)) = (&self.logo, logo) {
+        if self.logo.is_none()
+            && let Some(logo) = logo
+        {
             self.logo_version = Some(blake3::hash(&logo.bytes).to_hex().chars().take(12).collect());
             self.logo = Some(logo);
         }
@@ -333,15 +337,15 @@ impl Site {
 }
 
 /// Parses an optional setting. `wanted` describes a valid value, for the error.
-fn parsed<T>(
+fn parse_setting<T>(
     setting: &'static str,
     text: Option<&String>,
     wanted: &'static str,
     parse: impl Fn(&str) -> Option<T>,
 ) -> Result<Option<T>, SiteError> {
     let Some(text) = text else { return Ok(None) };
-    let found = || SiteError::Other { setting, found: text.clone(), wanted };
-    parse(text.trim()).map(Some).ok_or_else(found)
+    let invalid = || SiteError::Other { setting, found: text.clone(), wanted };
+    parse(text.trim()).map(Some).ok_or_else(invalid)
 }
 
 fn is_email(text: &str) -> bool {
@@ -353,7 +357,7 @@ fn is_email(text: &str) -> bool {
     })
 }
 
-fn is_page(text: &str) -> bool {
+fn is_web_url(text: &str) -> bool {
     let rest = text.strip_prefix("https://").or_else(|| text.strip_prefix("http://"));
     rest.is_some_and(|rest| !rest.is_empty() && !rest.contains(char::is_whitespace))
 }
@@ -395,9 +399,9 @@ fn image_media_type(bytes: &[u8]) -> Option<&'static str> {
 
     // Drawing programs also write SVG in Latin-1. A saved web page often has an icon in it.
     let text = String::from_utf8_lossy(bytes);
-    let (before, _) = text.trim_start_matches('\u{feff}').trim_start().split_once("<svg")?;
-    let is_markup = before.is_empty() || before.starts_with('<');
-    (is_markup && !before.to_ascii_lowercase().contains("<html")).then_some("image/svg+xml")
+    let (before_svg, _) = text.trim_start_matches('\u{feff}').trim_start().split_once("<svg")?;
+    let is_markup = before_svg.is_empty() || before_svg.starts_with('<');
+    (is_markup && !before_svg.to_ascii_lowercase().contains("<html")).then_some("image/svg+xml")
 }
 
 fn read_texts(folder: &Path) -> Result<Vec<OwnText>, SiteError> {
@@ -466,9 +470,9 @@ impl Colour {
     }
 
     fn contrast(self, other: Self) -> f64 {
-        let one = self.luminance() + 0.05;
-        let two = other.luminance() + 0.05;
-        one.max(two) / one.min(two)
+        let own_luminance = self.luminance() + 0.05;
+        let other_luminance = other.luminance() + 0.05;
+        own_luminance.max(other_luminance) / own_luminance.min(other_luminance)
     }
 
     /// Mixes it with `percent` per cent of white.
@@ -492,8 +496,8 @@ impl Accent {
     /// Derives the dark-mode shades of a colour. Fails if links in that colour would be unreadable
     /// in light mode.
     fn of(colour: Colour) -> Result<Self, SiteError> {
-        let [light, dark] = GROUNDS;
-        let contrast = colour.contrast(light);
+        let [light_ground, dark_ground] = GROUNDS;
+        let contrast = colour.contrast(light_ground);
         if contrast < CONTRAST_MIN {
             return Err(SiteError::Pale { colour, contrast });
         }
@@ -501,7 +505,7 @@ impl Accent {
         // Buttons have white text, so use the lightest shade that keeps it readable.
         let shades = || (0..=100).map(|percent| colour.lighter(percent));
         let button = shades().rev().find(|shade| shade.contrast(WHITE) >= CONTRAST_MIN);
-        let link = shades().find(|shade| shade.contrast(dark) >= DARK_MODE_CONTRAST);
+        let link = shades().find(|shade| shade.contrast(dark_ground) >= DARK_MODE_CONTRAST);
         Ok(Self {
             light: colour,
             dark_button: button.unwrap_or(colour),

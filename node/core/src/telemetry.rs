@@ -244,33 +244,41 @@ impl SourceGauges {
 
 /// Returns the gauges of the node's status, which are all zero without one.
 fn status_gauges(status: Option<&Status>) -> [Sample; 9] {
-    let read = |value: fn(&Status) -> u64| status.map_or(0, value);
-    let is = |state| u64::from(status.is_some_and(|status| status.state == state));
-    let sequence = read(|status| status.position.map_or(0, |position| position.seq));
+    let value_or_zero = |value: fn(&Status) -> u64| status.map_or(0, value);
+    let is_in_state = |state| u64::from(status.is_some_and(|status| status.state == state));
+    let sequence = value_or_zero(|status| status.position.map_or(0, |position| position.seq));
     [
-        ("ready", "1 if the node holds every record that has been announced", is(NodeState::Ready)),
-        ("recovering", "1 if the node is recovering its own catalogue", is(NodeState::Recovering)),
-        ("agencies", "Agencies in the index", read(|status| status.agencies)),
+        (
+            "ready",
+            "1 if the node holds every record that has been announced",
+            is_in_state(NodeState::Ready),
+        ),
+        (
+            "recovering",
+            "1 if the node is recovering its own catalogue",
+            is_in_state(NodeState::Recovering),
+        ),
+        ("agencies", "Agencies in the index", value_or_zero(|status| status.agencies)),
         (
             "datasets",
             "Datasets in the index, excluding withdrawn ones",
-            read(|status| status.datasets),
+            value_or_zero(|status| status.datasets),
         ),
         (
             "records",
             "Records of all kinds in the index, excluding withdrawals",
-            read(|status| status.records),
+            value_or_zero(|status| status.records),
         ),
-        ("peers", "Connected peers", read(|status| status.peers)),
+        ("peers", "Connected peers", value_or_zero(|status| status.peers)),
         (
             "behind",
             "Agencies with announced records that are not fetched yet",
-            read(|status| status.behind),
+            value_or_zero(|status| status.behind),
         ),
         (
             "search_behind",
             "Changes waiting to be added to the search index",
-            read(|status| status.search_behind),
+            value_or_zero(|status| status.search_behind),
         ),
         ("own_sequence", "Sequence number of this agency's catalogue", sequence),
     ]
@@ -383,9 +391,9 @@ impl Metrics {
     ) -> String {
         self.status.set(&status_gauges(Some(status)), &[]);
         for kind in TroubleKind::ALL {
-            let is_there = status.troubles.iter().any(|trouble| trouble.kind == kind);
+            let is_active = status.troubles.iter().any(|trouble| trouble.kind == kind);
             let gauge = self.alerts.get_or_create(&[("kind", kind.name().to_owned())]);
-            gauge.set(i64::from(is_there));
+            gauge.set(i64::from(is_active));
         }
         for PartHealth { part, state, .. } in &health.parts {
             self.set_health(part.name(), *state);

@@ -207,7 +207,7 @@ impl UsageCounter {
         }
 
         state.is_changed = true;
-        state.stored.of(day).uses.add(way.once());
+        state.stored.totals_of_day(day).uses.add(way.once());
         let month = state.stored.month(day);
         let has_room = month.datasets.len() < DATASETS_KEPT;
         match month.datasets.get_mut(&dataset) {
@@ -240,7 +240,7 @@ impl UsageCounter {
             return;
         }
         state.is_changed = true;
-        state.stored.of(day).in_vain += 1;
+        state.stored.totals_of_day(day).in_vain += 1;
         state.stored.month(day).searches.record(&words, day);
     }
 
@@ -280,14 +280,14 @@ impl UsageCounter {
     fn save(&self) -> io::Result<()> {
         let Some(file) = &self.inner.file else { return Ok(()) };
         let _writing = self.inner.writing.lock();
-        let sealed = {
+        let encoded = {
             let mut state = self.inner.state.lock();
             if !core::mem::take(&mut state.is_changed) {
                 return Ok(());
             }
             FILE.encode(&state.stored)
         };
-        let saved = sealed.and_then(|text| atomic_file::replace_private(file, &text));
+        let saved = encoded.and_then(|text| atomic_file::replace_private(file, &text));
         // After a failure the counts are marked as changed again, so that the next call retries.
         saved.inspect_err(|_| self.inner.state.lock().is_changed = true)
     }
@@ -316,8 +316,8 @@ impl UsageCounter {
                 Err(error) if error.is_not_ready() => {}
                 signed => drop(signing.record(signed)),
             }
-            let stored = self.clone();
-            saving.record(blocking(move || stored.save()).await);
+            let counter = self.clone();
+            saving.record(blocking(move || counter.save()).await);
             if stop.run_until_cancelled(tokio::time::sleep(PERIOD)).await.is_none() {
                 return;
             }
@@ -340,16 +340,19 @@ impl State {
 
 impl StoredUsage {
     /// Returns the totals of a day, adding the day if it is new.
-    fn of(&mut self, day: Day) -> &mut DayUses {
+    fn totals_of_day(&mut self, day: Day) -> &mut DayUses {
         let date = day.to_string();
-        let place = self.days.binary_search_by(|known| known.date.cmp(&date));
-        let place = place.unwrap_or_else(|place| {
-            self.days.insert(place, DayUses { date, ..DayUses::default() });
-            let over = self.days.len().saturating_sub(DAYS_KEPT).min(place);
-            self.days.drain(..over);
-            place - over
-        });
-        &mut self.days[place]
+        let index = match self.days.binary_search_by(|known| known.date.cmp(&date)) {
+            Ok(index) => index,
+            Err(index) => {
+                self.days.insert(index, DayUses { date, ..DayUses::default() });
+                // The oldest days make room, but never the one that was just added.
+                let dropped_days = self.days.len().saturating_sub(DAYS_KEPT).min(index);
+                self.days.drain(..dropped_days);
+                index - dropped_days
+            }
+        };
+        &mut self.days[index]
     }
 
     /// Returns the counts of the month that contains `day`, adding the month if it is new.
@@ -365,18 +368,18 @@ impl StoredUsage {
 impl MonthUsage {
     /// Returns the counts to sign: the most used datasets individually, and the rest as one total.
     fn counts(&self, month: &str) -> Counts {
-        let used = self.datasets.iter().map(|(dataset, uses)| (*dataset, *uses));
-        let mut used: Vec<(EntityId, Uses)> = used.collect();
-        used.sort_by_key(|(dataset, uses)| (core::cmp::Reverse(uses.total()), *dataset));
+        let ranked = self.datasets.iter().map(|(dataset, uses)| (*dataset, *uses));
+        let mut ranked: Vec<(EntityId, Uses)> = ranked.collect();
+        ranked.sort_by_key(|(dataset, uses)| (core::cmp::Reverse(uses.total()), *dataset));
 
         let mut others = self.others;
-        for (_, uses) in used.iter().skip(COUNTED_DATASETS_MAX) {
+        for (_, uses) in ranked.iter().skip(COUNTED_DATASETS_MAX) {
             others.add(*uses);
         }
-        used.truncate(COUNTED_DATASETS_MAX);
+        ranked.truncate(COUNTED_DATASETS_MAX);
 
-        used.sort_by_key(|(dataset, _)| *dataset);
-        let datasets = used.into_iter().map(|(dataset, uses)| DatasetCounts { dataset, uses });
+        ranked.sort_by_key(|(dataset, _)| *dataset);
+        let datasets = ranked.into_iter().map(|(dataset, uses)| DatasetCounts { dataset, uses });
         let searches = self.searches.named();
         Counts { month: month.to_owned(), datasets: datasets.collect(), others, searches }
     }

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use dela_catalogue::language::words;
 use dela_protocol::id::FileId;
+use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::Shared;
@@ -24,73 +25,83 @@ static COMPACTION: Work = Work {
 };
 
 /// The editions that need no work, in each of the three folders.
-type Done = [BTreeSet<FileId>; 3];
+type CompactedEditions = [BTreeSet<FileId>; 3];
 
 /// Runs until the node stops.
-pub(super) async fn run(shared: Arc<Shared>) {
+pub(super) async fn keep_compacting(shared: Arc<Shared>) {
     let reporter = COMPACTION.reporter();
     let mut inputs = shared.inputs.subscribe();
     let mut steps = shared.steps.subscribe();
-    let mut done = Done::default();
+    let mut compacted = CompactedEditions::default();
     let mut review_at = Instant::now() + REVIEWED_EVERY;
 
     loop {
         sleep(BURST).await;
         inputs.mark_unchanged();
         if review_at <= Instant::now() {
-            done = Done::default();
+            compacted = CompactedEditions::default();
             review_at = Instant::now() + REVIEWED_EVERY;
         }
 
-        let stored_files = || shared.state().counters.stored_files;
-        let stored_before = stored_files();
-        let pass = shared.blocking(move |shared| (compact_all(shared, &mut done), done));
-        let Some((result, now_done)) = pass.await else { return };
-        done = now_done;
+        let stored_before = shared.state().counters.stored_files;
+        // The sets move to the blocking thread and back.
+        let pass = shared.blocking(move |shared| (compact_all(shared, &mut compacted), compacted));
+        let Some((result, compacted_now)) = pass.await else { return };
+        compacted = compacted_now;
         shared.steps.send_replace(());
         if let Some(pause) = reporter.record(result) {
             sleep(pause).await;
             continue;
         }
 
-        let new_replica =
-            async { while stored_files() == stored_before && steps.changed().await.is_ok() {} };
         tokio::select! {
             _ = timeout_at(review_at, inputs.changed()) => {}
-            () = new_replica => {}
+            () = wait_for_new_replica(&shared, &mut steps, stored_before) => {}
         }
     }
 }
 
+async fn wait_for_new_replica(
+    shared: &Shared,
+    steps: &mut watch::Receiver<()>,
+    stored_before: u64,
+) {
+    let stored_files = || shared.state().counters.stored_files;
+    while stored_files() == stored_before && steps.changed().await.is_ok() {}
+}
+
 /// Compacts every earlier edition that is not done. One that fails does not stop the others.
-fn compact_all(shared: &Shared, done: &mut Done) -> io::Result<()> {
+fn compact_all(shared: &Shared, compacted: &mut CompactedEditions) -> io::Result<()> {
     let replicas = shared.storage.files();
     let cache = shared.cache.files();
+    let folders = [shared.publisher.files(), replicas, cache];
     let is_stopping = || shared.stop.is_cancelled();
+    let is_earlier_edition = |file: &FileId| shared.state().planner.is_earlier_edition(file);
 
-    let mut result = Ok(());
-    for (files, done) in [shared.publisher.files(), replicas, cache].into_iter().zip(done) {
-        let is_earlier = |file: &FileId| shared.state().planner.is_earlier_edition(file);
-        let before = core::mem::take(done);
-        for file in files.all()?.into_iter().take_while(|_| !is_stopping()).filter(is_earlier) {
-            let compacted = if before.contains(&file) {
+    let mut first_failure = Ok(());
+    for (files, compacted) in folders.into_iter().zip(compacted) {
+        // The set is rebuilt, so that it forgets the files that are gone.
+        let compacted_before = core::mem::take(compacted);
+        let all_files = files.all()?.into_iter().take_while(|_| !is_stopping());
+        for file in all_files.filter(is_earlier_edition) {
+            let result = if compacted_before.contains(&file) {
                 Ok(())
-            } else if files.folder() == cache.folder() && is_spare(shared, &file) {
+            } else if files.folder() == cache.folder() && duplicates_replica(shared, &file) {
                 cache.remove(&[file].into())
             } else {
                 files.compact(&file, &is_stopping)
             };
-            if compacted.is_ok() {
-                done.insert(file);
+            if result.is_ok() {
+                compacted.insert(file);
             }
-            result = result.and(compacted);
+            first_failure = first_failure.and(result);
         }
     }
-    result
+    first_failure
 }
 
 /// Returns whether a cached file is a plain copy of a replica that has been compressed.
-fn is_spare(shared: &Shared, file: &FileId) -> bool {
+fn duplicates_replica(shared: &Shared, file: &FileId) -> bool {
     let Ok(cached) = shared.cache.files().open_stored(file) else { return false };
     !cached.is_compressed()
         && shared.storage.files().open_stored(file).is_ok_and(|replica| replica.is_compressed())

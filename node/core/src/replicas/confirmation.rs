@@ -20,7 +20,7 @@ use tokio::time::Instant;
 
 use super::Shared;
 use super::ledger::LEDGER;
-use super::runner::connected;
+use super::runner::{connected, wait_for_other_peers};
 use crate::tasks::{Backoff, Work};
 
 /// The questions in flight at once. Each may need a connection of its own.
@@ -56,6 +56,14 @@ struct Schedule {
     asked_through: u64,
 }
 
+impl Schedule {
+    /// An agency that has settled the last question gets the unanswered removals at once.
+    fn must_wait(&self, has_unanswered: bool) -> bool {
+        let is_catching_up = has_unanswered && self.was_settled;
+        !is_catching_up && self.retry_at > Instant::now()
+    }
+}
+
 /// A question's agency, the numbers of its removals, and the answer.
 type QuestionResult = (AgencyId, Vec<u64>, Option<Answer>);
 
@@ -70,38 +78,33 @@ struct Collector {
 }
 
 /// Collects confirmations until the driver stops.
-pub(super) async fn collect(shared: Arc<Shared>) {
+pub(super) async fn collect_confirmations(shared: Arc<Shared>) {
     let mut inputs = shared.inputs.subscribe();
     let mut live = shared.index.live();
-    let mut collector = Collector {
-        shared: Arc::clone(&shared),
-        backoffs: BTreeMap::new(),
-        last_number: 0,
-        in_flight: BTreeSet::new(),
-        questions: FuturesUnordered::new(),
-    };
+    let mut collector = Collector::new(Arc::clone(&shared));
     let mut peers = BTreeMap::new();
     let mut expire_at = Instant::now();
 
     loop {
-        let before = core::mem::replace(&mut peers, connected(&live.borrow_and_update()));
-        let has_returned =
-            |node: &NodeId| peers.get(node).is_some_and(|at| before.get(node) != Some(at));
+        let earlier_peers = core::mem::replace(&mut peers, connected(&live.borrow_and_update()));
+        let has_just_connected = |node: &NodeId| {
+            peers.get(node).is_some_and(|since| earlier_peers.get(node) != Some(since))
+        };
         if expire_at <= Instant::now() {
             shared.ledger().expire(shared.index.clock().bounds(now()).earliest);
             expire_at = Instant::now() + RETRY_MAX;
         }
 
-        let wake_at =
-            collector.send_due_questions(has_returned).map_or(expire_at, |at| at.min(expire_at));
+        let next_question_at = collector.send_due_questions(has_just_connected);
+        let wake_at = next_question_at.unwrap_or(expire_at).min(expire_at);
         if shared.ledger().is_changed {
             shared.ledger_changed.notify_one();
         }
         tokio::select! {
             _ = inputs.changed() => {}
             () = tokio::time::sleep_until(wake_at) => {}
-            Some(asked) = collector.questions.next() => collector.record(asked),
-            is_running = live.wait_for(|live| connected(live) != peers).map(|waited| waited.is_ok()) => {
+            Some(result) = collector.questions.next() => collector.record_answer(result),
+            is_running = wait_for_other_peers(&mut live, &peers) => {
                 if !is_running {
                     return;
                 }
@@ -111,99 +114,113 @@ pub(super) async fn collect(shared: Arc<Shared>) {
 }
 
 impl Collector {
+    fn new(shared: Arc<Shared>) -> Self {
+        Self {
+            shared,
+            backoffs: BTreeMap::new(),
+            last_number: 0,
+            in_flight: BTreeSet::new(),
+            questions: FuturesUnordered::new(),
+        }
+    }
     /// Sends the questions that are due, and returns when the next one is.
-    fn send_due_questions(&mut self, has_returned: impl Fn(&NodeId) -> bool) -> Option<Instant> {
+    fn send_due_questions(
+        &mut self,
+        has_just_connected: impl Fn(&NodeId) -> bool,
+    ) -> Option<Instant> {
         let offers = Arc::clone(&self.shared.state().offers);
         let ledger = self.shared.ledger();
-        let mut next = None::<Instant>;
         // A new removal may be urgent, while an earlier one waits for the holders' daily rewrite.
-        if core::mem::replace(&mut self.last_number, ledger.last_number()) != self.last_number {
+        if self.last_number != ledger.last_number() {
+            self.last_number = ledger.last_number();
             self.backoffs.clear();
         }
 
+        let mut next_due_at = None::<Instant>;
         for (agency, offer) in offers.iter() {
-            let (has_new, keeps) = ledger.outstanding(agency);
-            let is_outstanding = has_new || keeps;
-            if has_returned(&offer.node) || !is_outstanding {
+            let (has_unanswered, keeps_a_file) = ledger.outstanding(agency);
+            let is_outstanding = has_unanswered || keeps_a_file;
+            if has_just_connected(&offer.node) || !is_outstanding {
                 self.backoffs.remove(agency);
             }
             if !is_outstanding || self.in_flight.contains(agency) {
                 continue;
             }
 
-            let backoff = self.backoffs.get(agency);
-            if let Some(schedule) = backoff
-                && !(has_new && schedule.was_settled)
-                && schedule.retry_at > Instant::now()
+            let schedule = self.backoffs.get(agency);
+            if let Some(Schedule { retry_at, .. }) =
+                schedule.filter(|schedule| schedule.must_wait(has_unanswered))
             {
-                let at = schedule.retry_at;
-                next = Some(next.map_or(at, |next| next.min(at)));
+                next_due_at = Some(next_due_at.unwrap_or(*retry_at).min(*retry_at));
             } else if self.in_flight.len() < QUESTIONS_AT_ONCE {
-                let after = backoff.map_or(0, |schedule| schedule.asked_through);
-                let question = ledger.question(self.shared.own, agency, after);
+                let asked_through = schedule.map_or(0, |schedule| schedule.asked_through);
+                let question = ledger.question(self.shared.own, agency, asked_through);
                 let Some((question, numbers)) = question else { continue };
                 let shared = Arc::clone(&self.shared);
-                let agency = *agency;
-                let node = offer.node;
+                let (agency, node) = (*agency, offer.node);
                 let asked = async move { (agency, numbers, shared.ask(node, question).await) };
                 self.in_flight.insert(agency);
                 self.questions.push(asked.boxed());
             }
         }
-        next
+        next_due_at
     }
 
-    fn record(&mut self, (agency, numbers, answer): QuestionResult) {
+    fn record_answer(&mut self, (agency, numbers, answer): QuestionResult) {
         self.in_flight.remove(&agency);
-        let answer = answer
-            .filter(|answer| answer.agency == agency && answer.replies.len() == numbers.len());
-        let was_settled = answer.is_some_and(|answer| {
-            self.shared.ledger().record(&agency, &numbers, &answer.replies, now())
-        });
+        let was_settled = match answer {
+            Some(answer) if answer.agency == agency && answer.replies.len() == numbers.len() => {
+                self.shared.ledger().record(&agency, &numbers, &answer.replies, now())
+            }
+            _ => false,
+        };
         self.shared.steps.send_replace(());
 
-        let before =
-            self.backoffs.get(&agency).filter(|schedule| schedule.was_settled == was_settled);
-        let repeats = before.map_or(1, |before| before.repeats.saturating_add(1));
-        let wait = Backoff::new(RETRY_MIN, RETRY_MAX).pause(repeats);
-        let retry_at = Instant::now() + wait;
+        // The pause grows as long as the outcome stays the same.
+        let repeats = match self.backoffs.get(&agency) {
+            Some(last) if last.was_settled == was_settled => last.repeats.saturating_add(1),
+            _ => 1,
+        };
+        let pause = Backoff::new(RETRY_MIN, RETRY_MAX).pause(repeats);
+        let retry_at = Instant::now() + pause;
         let asked_through = numbers.last().copied().unwrap_or(0);
         self.backoffs.insert(agency, Schedule { repeats, retry_at, was_settled, asked_through });
     }
 }
 
 /// Stores the list of removals after each change, and a last time when the node stops.
-pub(super) async fn persist(shared: Arc<Shared>) {
+pub(super) async fn keep_ledger_stored(shared: Arc<Shared>) {
     let reporter = WRITER.reporter();
     loop {
-        let is_last =
-            shared.stop.run_until_cancelled(shared.ledger_changed.notified()).await.is_none();
+        let change = shared.stop.run_until_cancelled(shared.ledger_changed.notified()).await;
+        let is_stopping = change.is_none();
+
         let begun = Instant::now();
-        let Some(written) = shared.blocking(write).await else { return };
-        let retry = reporter.record(written);
-        if retry.is_some() {
+        let Some(written) = shared.blocking(write_ledger_if_changed).await else { return };
+        let retry_pause = reporter.record(written);
+        if retry_pause.is_some() {
             shared.ledger_changed.notify_one();
         }
-
-        let pause = retry.unwrap_or_else(|| (begun.elapsed() * WRITE_SHARE).max(WRITE_EVERY));
-        if is_last {
+        if is_stopping {
             return;
         }
+
+        let pause = retry_pause.unwrap_or_else(|| (begun.elapsed() * WRITE_SHARE).max(WRITE_EVERY));
         shared.stop.run_until_cancelled(tokio::time::sleep(pause)).await;
     }
 }
 
 /// Writes the list if it has changed.
-fn write(shared: &Shared) -> io::Result<()> {
-    let sealed = {
-        let mut list = shared.ledger();
-        if !core::mem::take(&mut list.is_changed) {
+fn write_ledger_if_changed(shared: &Shared) -> io::Result<()> {
+    let encoded = {
+        let mut ledger = shared.ledger();
+        if !core::mem::take(&mut ledger.is_changed) {
             return Ok(());
         }
-        LEDGER.encode(&list)
+        LEDGER.encode(&ledger)
     };
 
     let path = shared.data.join(data_folder::REMOVALS);
-    let written = sealed.and_then(|bytes| atomic_file::replace_private(&path, &bytes));
+    let written = encoded.and_then(|bytes| atomic_file::replace_private(&path, &bytes));
     written.inspect_err(|_| shared.ledger().is_changed = true)
 }

@@ -44,11 +44,14 @@ const BOOK_COPY: &str = "address-book.draft";
 
 /// Starts the courier. Without `discover`, it dials only the nodes of the former invitation.
 pub fn start(index: &Index, outbound: &Outbound, discover: bool, tasks: &Tasks) {
-    tasks.spawn_cancellable("removal courier", run(index.clone(), outbound.clone(), discover));
+    tasks.spawn_cancellable(
+        "removal courier",
+        keep_delivering(index.clone(), outbound.clone(), discover),
+    );
 }
 
-async fn run(index: Index, outbound: Outbound, discover: bool) {
-    let mut tried = None::<Arc<RemovalSet>>;
+async fn keep_delivering(index: Index, outbound: Outbound, discover: bool) {
+    let mut last_tried = None::<Arc<RemovalSet>>;
     let mut retry_at = None::<Instant>;
     let mut attempts: u32 = 0;
     loop {
@@ -57,33 +60,46 @@ async fn run(index: Index, outbound: Outbound, discover: bool) {
         let signed = removals.of(&index.own()).filter(|set| !set.needs_signing(set.agency()));
         let Some(set) = signed else { continue };
 
-        let has_changed =
-            tried.replace(Arc::clone(&set)).is_none_or(|tried| !Arc::ptr_eq(&tried, &set));
+        let has_changed = last_tried.is_none_or(|tried| !Arc::ptr_eq(&tried, &set));
+        last_tried = Some(Arc::clone(&set));
+        let is_retry_due = retry_at.is_some_and(|retry_at| retry_at <= Instant::now());
         if has_changed {
             attempts = 0;
-        } else if retry_at.is_none_or(|at| at > Instant::now()) {
+        } else if !is_retry_due {
             continue;
         }
 
-        let mut has_failed = false;
-        for former in FormerHolder::all(removals.data_folder(), &set) {
-            let federation = former.left.id;
-            let lacking: BTreeSet<Kind> =
-                Kind::ALL.into_iter().filter(|kind| former.lacks(*kind)).collect();
-            let delivery = Delivery { left: former.left, set: &set, removals, lacking };
-            if !delivery.lacking.is_empty()
-                && let Err(error) = Box::pin(delivery.run(&outbound, discover)).await
-            {
-                tracing::warn!(%federation, %error, "cannot deliver removals to a former federation");
-                has_failed = true;
-            }
-        }
-
+        let has_failed = !deliver_to_all(removals, &set, &outbound, discover).await;
         // The list of removals shows what is undelivered, and `dela doctor` when that is overdue.
         attempts = attempts.saturating_add(1);
         let pause = Backoff::new(RETRY_MIN, RETRY_MAX).pause(attempts);
         retry_at = has_failed.then(|| Instant::now() + pause);
     }
+}
+
+/// Tries every former federation that lacks something. Returns whether all have accepted.
+async fn deliver_to_all(
+    removals: &Removals,
+    set: &RemovalSet,
+    outbound: &Outbound,
+    discover: bool,
+) -> bool {
+    let mut is_delivered = true;
+    for former in FormerHolder::all(removals.data_folder(), set) {
+        let federation = former.left.id;
+        let lacking: BTreeSet<Kind> =
+            Kind::ALL.into_iter().filter(|kind| former.lacks(*kind)).collect();
+        if lacking.is_empty() {
+            continue;
+        }
+
+        let delivery = Delivery { left: former.left, set, removals, lacking };
+        if let Err(error) = Box::pin(delivery.attempt(outbound, discover)).await {
+            tracing::warn!(%federation, %error, "cannot deliver removals to a former federation");
+            is_delivered = false;
+        }
+    }
+    is_delivered
 }
 
 /// One attempt to deliver the agency's statements to one federation.
@@ -96,20 +112,22 @@ struct Delivery<'a> {
 }
 
 impl Delivery<'_> {
-    async fn run(
+    async fn attempt(
         mut self,
         outbound: &Outbound,
         discover: bool,
     ) -> Result<(), Box<dyn Error + Send + Sync>> {
         let mut config = self.left.network(random_bytes()?);
-        let copy = self.left.folder.join(BOOK_COPY);
-        config.book = config.book.and_then(|book| fs::copy(book, &copy).ok()).map(|_| copy.clone());
+        // A network forgets the nodes that it cannot reach, so it gets a copy of the address book.
+        let book_copy = self.left.folder.join(BOOK_COPY);
+        let is_copied = config.book.is_some_and(|book| fs::copy(book, &book_copy).is_ok());
+        config.book = is_copied.then(|| book_copy.clone());
         config.discover = discover;
 
         let (mut network, _) = Network::start_with_policy(config, outbound.peers())?;
         let accepted = timeout(ATTEMPT, self.hand_over(&mut network)).await;
         network.shutdown().await;
-        fs::remove_file(copy).ok();
+        fs::remove_file(book_copy).ok();
 
         accepted.map_err(|_| "no node there has accepted them; will retry")??;
         tracing::info!(federation = %self.left.id, "delivered removals to a former federation");
@@ -125,13 +143,13 @@ impl Delivery<'_> {
                 event = network.next() => if let NetworkEvent::Connected { node, .. } = event {
                     responses.push(send_all(&requests, node, self.set));
                 },
-                Some(accepted) = responses.next() => self.record(&accepted)?,
+                Some(accepted) = responses.next() => self.record_accepted(&accepted)?,
             }
         }
         Ok(())
     }
 
-    fn record(&mut self, accepted: &[Kind]) -> io::Result<()> {
+    fn record_accepted(&mut self, accepted: &[Kind]) -> io::Result<()> {
         if accepted.contains(&Kind::Retractions) {
             self.removals
                 .change(self.set.agency(), |set| set.note_delivery(self.left.id, self.set));

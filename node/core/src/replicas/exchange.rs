@@ -11,10 +11,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use dela_p2p::{Network, RemovalRequest, RemovalService};
-use dela_protocol::id::{AgencyId, NodeId};
+use dela_protocol::id::{AgencyId, Digest, NodeId};
 use dela_protocol::removal::wire::{Bundle, Kind, Message};
 use tokio::sync::{mpsc, watch};
 use tokio::time::{sleep, timeout};
+use tokio_util::sync::DropGuard;
 
 use super::listings::signed_offer;
 use super::runner::connected;
@@ -63,23 +64,31 @@ pub(super) async fn ask(
 impl RemovalService for Exchange {
     fn respond(&self, from: NodeId, kind: Kind, request: &Message, may_read: bool) -> Message {
         let removals = self.index.reader().removals();
-        let Some((agency, theirs)) = &request.bundle else {
+        // A request without a bundle asks for the digests of all agencies.
+        let Some((agency, their_bundle)) = &request.bundle else {
             if !may_read {
                 return Message::new(Vec::new(), None);
             }
             return Message::new(removals.digests(kind).into_iter().collect(), None);
         };
 
-        let is_accepted = self.merge(kind, agency, theirs);
+        let is_accepted = self.merge(kind, agency, their_bundle);
         let Some(set) = removals.of(agency) else { return Message::default() };
-        let digest =
-            if is_accepted { set.digest_of(kind).map(|digest| (*agency, digest)) } else { None };
+        // A digest in the response tells the sender that its bundle was accepted.
+        let mut digests = Vec::new();
+        if is_accepted && let Some(digest) = set.digest_of(kind) {
+            digests.push((*agency, digest));
+        }
 
         // A suspended member that has restored a backup may not read, but needs its own removals.
         let offer = signed_offer(&self.index, agency).ok().flatten();
-        let may_read = may_read || offer.is_some_and(|offer| offer.node == from);
-        let ours = may_read.then(|| set.bundle_of(kind)).filter(|ours| ours != theirs);
-        Message::new(Vec::from_iter(digest), ours.map(|ours| (*agency, ours)))
+        let is_from_publisher = offer.is_some_and(|offer| offer.node == from);
+        if !may_read && !is_from_publisher {
+            return Message::new(digests, None);
+        }
+        let our_bundle = set.bundle_of(kind);
+        let differs = our_bundle != *their_bundle;
+        Message::new(digests, differs.then_some((*agency, our_bundle)))
     }
 }
 
@@ -104,8 +113,8 @@ impl Exchange {
     async fn follow_peers(self: Arc<Self>, tasks: Tasks) {
         let live = self.index.live();
         let news = watch::Sender::new(());
-        let mut guards = BTreeMap::new();
-        let mut seen = None;
+        let mut peer_tasks = BTreeMap::new();
+        let mut last_state = None;
         loop {
             let (peers, state) = {
                 let live = live.borrow();
@@ -113,25 +122,37 @@ impl Exchange {
                 let revision = self.index.reader().removals().revision();
                 (connected(&live), (revision, live.catalogues, live.council.digest()))
             };
-            if seen.replace(state) != Some(state) {
+            if last_state != Some(state) {
+                last_state = Some(state);
                 news.send_replace(());
             }
 
-            guards.retain(|(node, since), _| peers.get(node) == Some(since));
-            for (node, since) in peers {
-                guards.entry((node, since)).or_insert_with(|| {
-                    let gone = tasks.token().child_token();
-                    let task = Arc::clone(&self).follow(node, news.subscribe());
-                    let task = gone.clone().run_until_cancelled_owned(task);
-                    tasks.spawn_cancellable("removal exchange with a peer", task);
-                    gone.drop_guard()
-                });
+            // Dropping its guard ends the task of a connection that has closed.
+            peer_tasks.retain(|(node, connected_at), _| peers.get(node) == Some(connected_at));
+            for (node, connected_at) in peers {
+                peer_tasks
+                    .entry((node, connected_at))
+                    .or_insert_with(|| self.spawn_peer_task(node, news.subscribe(), &tasks));
             }
             sleep(CHECK_EVERY).await;
         }
     }
 
-    async fn follow(self: Arc<Self>, node: NodeId, mut news: watch::Receiver<()>) {
+    /// Compares removals with one peer until the guard is dropped.
+    fn spawn_peer_task(
+        self: &Arc<Self>,
+        node: NodeId,
+        news: watch::Receiver<()>,
+        tasks: &Tasks,
+    ) -> DropGuard {
+        let disconnected = tasks.token().child_token();
+        let task = Arc::clone(self).keep_comparing(node, news);
+        let task = disconnected.clone().run_until_cancelled_owned(task);
+        tasks.spawn_cancellable("removal exchange with a peer", task);
+        disconnected.drop_guard()
+    }
+
+    async fn keep_comparing(self: Arc<Self>, node: NodeId, mut news: watch::Receiver<()>) {
         let mut failures: u32 = 0;
         loop {
             news.mark_unchanged();
@@ -148,11 +169,13 @@ impl Exchange {
         }
     }
 
-    /// Exchanges the bundles that differ. Returns `None` if that was not completed.
-    async fn compare(self: &Arc<Self>, node: NodeId, kind: Kind) -> Option<()> {
-        let theirs = ask(&self.requests, node, kind, Message::default()).await?.digests;
+    /// Returns the known agencies whose digests differ between this node and a peer.
+    fn agencies_that_differ(
+        &self,
+        kind: Kind,
+        theirs: &BTreeMap<AgencyId, Digest>,
+    ) -> BTreeSet<AgencyId> {
         let reader = self.index.reader();
-        let theirs = BTreeMap::from_iter(theirs);
         let ours = reader.removals().digests(kind);
         let mut agencies: BTreeSet<AgencyId> = ours.keys().chain(theirs.keys()).copied().collect();
         agencies.retain(|id| ours.get(id) != theirs.get(id) && reader.catalogue(id).is_some());
@@ -160,9 +183,17 @@ impl Exchange {
         if theirs.is_empty() {
             agencies.insert(self.index.own());
         }
+        agencies
+    }
 
+    /// Exchanges the bundles that differ. Returns `None` if that was not completed.
+    async fn compare(self: &Arc<Self>, node: NodeId, kind: Kind) -> Option<()> {
+        let their_digests = ask(&self.requests, node, kind, Message::default()).await?.digests;
+        let differing = self.agencies_that_differ(kind, &BTreeMap::from_iter(their_digests));
+
+        let reader = self.index.reader();
         let mut signatures = 0;
-        for agency in agencies {
+        for agency in differing {
             let bundle = reader.removals().of(&agency).map_or_default(|set| set.bundle_of(kind));
             let request = Message::new(Vec::new(), Some((agency, bundle)));
             let response = ask(&self.requests, node, kind, request).await?;

@@ -104,8 +104,15 @@ struct Confirmations {
 }
 
 impl Confirmations {
-    fn through(&self) -> u64 {
+    fn answered_through(&self) -> u64 {
         self.marks.last().map_or(0, |(number, _)| *number)
+    }
+
+    fn add_mark(&mut self, answered_through: u64, now: Timestamp) {
+        if self.marks.len() >= MARKS_MAX {
+            self.marks.remove(0);
+        }
+        self.marks.push((answered_through, now));
     }
 
     fn confirmed_at(&self, number: u64) -> Option<Timestamp> {
@@ -157,11 +164,11 @@ impl Ledger {
         let mut gone = BTreeMap::new();
         let mut present = BTreeSet::new();
         for (dataset, editions) in datasets {
-            let before = self.shared.remove(&dataset).unwrap_or_default();
-            self.is_changed |= before != editions;
-            for edition in &before {
-                if !edition.is_continued(&before, &editions) || edition.is_removed(dataset, signed)
-                {
+            let earlier_editions = self.shared.remove(&dataset).unwrap_or_default();
+            self.is_changed |= earlier_editions != editions;
+            for edition in &earlier_editions {
+                let is_dropped = !edition.is_continued(&earlier_editions, &editions);
+                if is_dropped || edition.is_removed(dataset, signed) {
                     let edition = edition.clone();
                     gone.insert(edition.file, RemovedEdition { edition, dataset, at, position });
                 }
@@ -172,12 +179,15 @@ impl Ledger {
             }
         }
 
+        // A file that is shared again is no longer a removal.
         self.removed.retain(|_, removed| !present.contains(&removed.edition.file));
         gone.retain(|file, _| !present.contains(file));
-        if gone.is_empty() {
-            return;
+        if !gone.is_empty() {
+            self.append_removals(gone);
         }
+    }
 
+    fn append_removals(&mut self, mut gone: BTreeMap<FileId, RemovedEdition>) {
         // Another dataset may share the same bytes.
         for edition in self.shared.values().flatten() {
             gone.remove(&edition.file);
@@ -204,13 +214,14 @@ impl Ledger {
             return;
         }
 
-        let before = self.agencies.len();
+        let count_before = self.agencies.len();
         self.agencies.retain(|agency, _| !is_out(agency));
-        let remaining = self.agencies.len();
+        let count_remaining = self.agencies.len();
         for agency in offering {
             self.agencies.entry(agency).or_default();
         }
-        self.is_changed |= before != remaining || remaining != self.agencies.len();
+        self.is_changed |=
+            count_before != count_remaining || count_remaining != self.agencies.len();
     }
 
     /// Returns the number of the newest removal.
@@ -220,11 +231,11 @@ impl Ledger {
 
     /// Returns whether an agency has removals to confirm, and whether it keeps a removed file.
     pub(super) fn outstanding(&self, agency: &AgencyId) -> (bool, bool) {
-        self.agencies.get(agency).map_or((false, false), |replies| {
-            let last = self.removed.last_key_value();
-            let keeps = replies.still_kept().any(|number| self.removed.contains_key(&number));
-            (last.is_some_and(|(number, _)| *number > replies.through()), keeps)
-        })
+        let Some(replies) = self.agencies.get(agency) else { return (false, false) };
+        let newest = self.removed.last_key_value();
+        let has_unanswered = newest.is_some_and(|(number, _)| *number > replies.answered_through());
+        let keeps_a_file = replies.still_kept().any(|number| self.removed.contains_key(&number));
+        (has_unanswered, keeps_a_file)
     }
 
     /// Returns the next question for an agency, with the numbers of the removals in it. Without new
@@ -236,9 +247,10 @@ impl Ledger {
         after: u64,
     ) -> Option<(Question, Vec<u64>)> {
         let replies = self.agencies.get(agency)?;
-        let new = self.removed.range(replies.through().saturating_add(1)..);
-        let mut asked: Vec<_> = new.take(CHALLENGES_MAX).collect();
+        let unanswered = self.removed.range(replies.answered_through().saturating_add(1)..);
+        let mut asked: Vec<_> = unanswered.take(CHALLENGES_MAX).collect();
         if asked.is_empty() {
+            // The kept files take turns, since one question may not hold them all.
             let later = replies.still_kept().filter(|number| *number > after);
             let earlier = replies.still_kept().filter(|number| *number <= after);
             let still_kept =
@@ -260,56 +272,56 @@ impl Ledger {
         replies: &[Reply],
         now: Timestamp,
     ) -> bool {
-        let Some(known) = self.agencies.get_mut(agency) else { return false };
-        known.kept.retain(|number, _| self.removed.contains_key(number));
+        let Some(confirmations) = self.agencies.get_mut(agency) else { return false };
+        confirmations.kept.retain(|number, _| self.removed.contains_key(number));
 
-        let before = known.through();
-        let mut settled = 0;
-        let mut through = before;
+        let answered_before = confirmations.answered_through();
+        let mut answered_through = answered_before;
+        let mut settled_count = 0;
         for (number, reply) in numbers.iter().copied().zip(replies) {
+            // Only a file that the agency has kept is asked about again.
+            let is_asked_again = number <= answered_before;
             match reply {
-                Reply::Removed if number <= before => {
-                    known.kept.insert(number, Some(now));
+                Reply::Removed if is_asked_again => {
+                    confirmations.kept.insert(number, Some(now));
                     self.is_changed = true;
                 }
-                Reply::Kept if number > before && known.kept.len() < KEPT_MAX => {
-                    known.kept.insert(number, None);
-                }
-                Reply::Kept if number <= before => {}
                 Reply::Removed => {}
+                Reply::Kept if is_asked_again => {}
+                Reply::Kept if confirmations.kept.len() < KEPT_MAX => {
+                    confirmations.kept.insert(number, None);
+                }
+                // Removals are confirmed in order, so the later replies do not count.
                 _ => break,
             }
-            through = through.max(number);
-            settled += 1;
+            answered_through = answered_through.max(number);
+            settled_count += 1;
         }
 
-        if through > before {
-            if known.marks.len() >= MARKS_MAX {
-                known.marks.remove(0);
-            }
-            known.marks.push((through, now));
+        if answered_through > answered_before {
+            confirmations.add_mark(answered_through, now);
             self.is_changed = true;
         }
-        settled == numbers.len()
+        settled_count == numbers.len()
     }
 
     /// Drops the removals that were confirmed long ago, and the very old ones.
     pub(super) fn expire(&mut self, now: Timestamp) {
-        let before = self.removed.len();
+        let count_before = self.removed.len();
         let agencies = &self.agencies;
         let is_old = |at: Timestamp| now.since(at) >= CONFIRMED_FOR;
         self.removed.retain(|number, removed| {
-            let is_done =
+            let confirmed_long_ago =
                 |replies: &Confirmations| replies.confirmed_at(*number).is_some_and(is_old);
-            let is_confirmed = is_old(removed.at) && agencies.values().all(is_done);
-            !is_confirmed && now.since(removed.at) < WAITING_FOR
+            let is_long_settled = is_old(removed.at) && agencies.values().all(confirmed_long_ago);
+            !is_long_settled && now.since(removed.at) < WAITING_FOR
         });
-        self.is_changed |= self.removed.len() != before;
+        self.is_changed |= self.removed.len() != count_before;
     }
 
     /// Returns the removals, newest first.
     pub(super) fn summaries(&self) -> Vec<RemovalSummary> {
-        let answered = self.agencies.values().map(Confirmations::through).min();
+        let answered = self.agencies.values().map(Confirmations::answered_through).min();
         let summaries = self.removed.iter().rev().map(|(number, removed)| RemovalSummary {
             file: removed.edition.file,
             dataset: removed.dataset,
@@ -322,7 +334,8 @@ impl Ledger {
 
     /// Returns one removal, with the reply of each agency.
     pub(super) fn removal(&self, file: &FileId) -> Option<Removal> {
-        let (number, removed) = self.removed.iter().rfind(|(_, it)| it.edition.file == *file)?;
+        let (number, removed) =
+            self.removed.iter().rfind(|(_, removed)| removed.edition.file == *file)?;
         let mut removal = Removal {
             file: *file,
             dataset: removed.dataset,

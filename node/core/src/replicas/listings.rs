@@ -18,7 +18,7 @@ use dela_protocol::catalogue::Catalogue;
 use dela_protocol::edition::{DataFile, Editions};
 use dela_protocol::federation::Admittance;
 use dela_protocol::file_replicas::{FileKey, ListedFile, Offer, Offers};
-use dela_protocol::id::{AgencyId, Digest, EntityId, NodeId};
+use dela_protocol::id::{AgencyId, Digest, EntityId, FileId, NodeId};
 use dela_protocol::record::RecordKind;
 use dela_protocol::replica::Policy;
 use dela_store::{Reader, StoreError};
@@ -87,17 +87,22 @@ impl Followers {
         nodes.iter().filter(|(_, at)| at.elapsed() < RECORD_WITHIN).map(|(node, _)| *node).collect()
     }
 
-    fn locate(&self, offers: Offers, topology: &Topology) -> Offers {
+    fn with_hosts(&self, offers: Offers, topology: &Topology) -> Offers {
+        self.note_unlocated(&offers, topology);
+        let awaited = self.awaited();
+        // Until its record arrives, a node counts as a host of its own.
+        offers.located(|node| topology.host_of(node).or(awaited.get(node).map(NodeId::to_string)))
+    }
+
+    /// Remembers since when each offering node has lacked a record.
+    fn note_unlocated(&self, offers: &Offers, topology: &Topology) {
         let nodes = offers.iter().map(|(_, offer)| offer.node);
         let unknown = nodes.filter(|node| !topology.nodes.contains_key(node));
-        let mut seen = self.unlocated.lock();
-        let first_seen_at = |node: NodeId| seen.get(&node).copied().unwrap_or_else(Instant::now);
-        let unlocated = unknown.map(|node| (node, first_seen_at(node))).collect();
-        *seen = unlocated;
-        drop(seen);
-
-        let awaited = self.awaited();
-        offers.located(|node| topology.host_of(node).or(awaited.get(node).map(NodeId::to_string)))
+        let mut unlocated = self.unlocated.lock();
+        let first_seen_at =
+            |node: NodeId| unlocated.get(&node).copied().unwrap_or_else(Instant::now);
+        let still_unlocated = unknown.map(|node| (node, first_seen_at(node))).collect();
+        *unlocated = still_unlocated;
     }
 
     pub(super) fn is_loaded(&self) -> bool {
@@ -158,7 +163,7 @@ impl Version {
 }
 
 /// Refreshes the listings whenever the store, the council, the policy or a role changes.
-pub(super) async fn follow(shared: Arc<Shared>) {
+pub(super) async fn keep_refreshed(shared: Arc<Shared>) {
     let mut live = shared.index.live();
     let reporter = LISTINGS.reporter();
     loop {
@@ -244,19 +249,19 @@ impl Follower {
     fn catch_up(&mut self, shared: &Shared, is_own_whole: bool) -> Result<bool, IndexError> {
         let reader = shared.index.reader();
         let (catalogues, last) = reader.catalogues_through();
-        let changes = self.changes(reader, last)?;
+        let changes = self.changed_entities(reader, last)?;
 
-        let none = BTreeSet::new();
+        let unchanged = BTreeSet::new();
         let mut is_current = true;
         for catalogue in &catalogues {
             let agency = catalogue.id();
             if shared.stop.is_cancelled() {
                 return Ok(false);
             }
-            // One follower covers the agency's own catalogue, and the other covers all the rest.
-            if (agency == shared.own) == self.is_own {
-                let changed = changes.as_ref().map(|all| all.get(&agency).unwrap_or(&none));
-                is_current &= self.update(shared, catalogue, changed, is_own_whole)?;
+            if self.covers(shared, &agency) {
+                let changed =
+                    changes.as_ref().map(|changes| changes.get(&agency).unwrap_or(&unchanged));
+                is_current &= self.update_listings(shared, catalogue, changed, is_own_whole)?;
             }
         }
 
@@ -271,8 +276,13 @@ impl Follower {
         Ok(is_current)
     }
 
+    /// One follower covers the agency's own catalogue, and the other covers all the rest.
+    fn covers(&self, shared: &Shared, agency: &AgencyId) -> bool {
+        (*agency == shared.own) == self.is_own
+    }
+
     /// Returns the changed entities of each agency, or `None` if the log does not have them all.
-    fn changes(
+    fn changed_entities(
         &self,
         reader: &Reader,
         last: u64,
@@ -283,7 +293,9 @@ impl Follower {
             return Ok(None);
         }
         let changes = reader.changes_after(through, count)?;
-        if changes.len() != count || changes.last().is_some_and(|change| change.number != last) {
+        let ends_elsewhere = changes.last().is_some_and(|change| change.number != last);
+        let has_log_gaps = changes.len() != count || ends_elsewhere;
+        if has_log_gaps {
             return Ok(None);
         }
 
@@ -295,64 +307,57 @@ impl Follower {
     }
 
     /// Updates the listings of one agency. Returns whether its catalogue stayed the same meanwhile.
-    fn update(
+    fn update_listings(
         &mut self,
         shared: &Shared,
         catalogue: &Arc<Catalogue>,
         changed: Option<&BTreeSet<EntityId>>,
         is_own_whole: bool,
     ) -> Result<bool, IndexError> {
-        let index = &shared.index;
         let agency = catalogue.id();
         let before = self.agencies.get(&agency);
-        let is_same = before.is_some_and(|before| Arc::ptr_eq(&before.catalogue, catalogue));
-        let is_whole = match before {
-            Some(before) if is_same => before.is_whole,
-            _ => is_whole(catalogue) && !is_stale(shared, catalogue),
+        let same_as_before = before.filter(|before| Arc::ptr_eq(&before.catalogue, catalogue));
+        let is_whole = match same_as_before {
+            Some(before) => before.is_whole,
+            None => is_whole(catalogue) && !is_stale(shared, catalogue),
         };
-        let is_served = is_served(index, &agency);
+        let is_served = is_served(&shared.index, &agency);
 
-        let has_gaps = before.is_some_and(|before| before.has_gaps);
-        let has_arrived =
-            is_filled(catalogue) && before.is_none_or(|before| !is_filled(&before.catalogue));
-        let must_scan = before.is_none_or(|before| before.is_served != is_served)
-            || (has_gaps && (is_whole || has_arrived));
+        let had_gaps = before.is_some_and(|before| before.has_gaps);
+        let was_filled = before.is_some_and(|before| is_filled(&before.catalogue));
+        let has_just_arrived = is_filled(catalogue) && !was_filled;
+        let has_new_standing = before.is_none_or(|before| before.is_served != is_served);
+        let may_close_gaps = had_gaps && (is_whole || has_just_arrived);
         let looked_up = match changed {
-            Some(changed) if !must_scan => changed_datasets(shared, catalogue, changed)?,
+            Some(changed) if !has_new_standing && !may_close_gaps => {
+                changed_datasets(shared, catalogue, changed)?
+            }
             _ => None,
         };
-        let mut has_gaps = has_gaps && looked_up.is_some();
+        // Only a scan of all datasets can show that the earlier gaps are closed.
+        let keeps_gaps = had_gaps && looked_up.is_some();
         let datasets = match looked_up {
             Some(datasets) => datasets,
             None => all_datasets(shared, &agency, is_served, before.is_some())?,
         };
 
-        let is_unchanged = is_same && changed.is_some_and(BTreeSet::is_empty);
-        let offer = match before {
-            Some(before) if is_unchanged => before.offer.clone(),
-            _ => signed_offer(index, &agency)?,
+        let has_no_changes = changed.is_some_and(BTreeSet::is_empty);
+        let offer = match same_as_before {
+            Some(before) if has_no_changes => before.offer.clone(),
+            _ => signed_offer(&shared.index, &agency)?,
         };
 
-        if !datasets.is_empty() {
-            // A file may be moving from one dataset to another.
-            shared.state().complete.remove(&agency);
-        }
-        for dataset in &datasets {
-            let files = servable_editions(index, DatasetRef { agency, dataset: *dataset });
-            has_gaps |= files.is_none();
-            let listed = listed(&files.unwrap_or_default());
-            shared.state().planner.list(agency, *dataset, &listed, now());
-        }
-
-        let is_current = index
-            .reader()
-            .catalogue(&agency)
-            .is_some_and(|current| Arc::ptr_eq(&current, catalogue));
-        if is_current && is_whole && is_served && !has_gaps && (is_own_whole || !self.is_own) {
+        let are_all_files_known = list_datasets(shared, agency, &datasets);
+        let has_gaps = keeps_gaps || !are_all_files_known;
+        let is_current = is_still_current(shared, catalogue);
+        let is_recovering = self.is_own && !is_own_whole;
+        let is_complete = is_current && is_whole && is_served && !has_gaps && !is_recovering;
+        if is_complete {
             shared.state().complete.insert(agency);
         } else {
             shared.state().complete.remove(&agency);
-            if !self.is_own && (has_arrived || changed.is_none_or(|changed| !changed.is_empty())) {
+            let may_have_new_removals = has_just_arrived || !has_no_changes;
+            if !self.is_own && may_have_new_removals {
                 delete_removed(shared, catalogue);
             }
         }
@@ -403,21 +408,23 @@ impl Follower {
             let live = shared.index.driver_status();
             (Arc::clone(&live.council), Arc::clone(&live.policy))
         };
-        let counts = |agency: &AgencyId| {
+        let is_in_good_standing = |agency: &AgencyId| {
             matches!(council.admittance(agency), Admittance::Full)
                 && (self.is_own || !policy.blocks(agency))
         };
-        let followed = || {
-            let agencies = self.agencies.iter().filter(|(agency, _)| counts(agency));
-            agencies.filter_map(|(agency, entry)| Some((agency, entry.offer.as_ref()?)))
-        };
-        let is_covered = |agency: &AgencyId| (*agency == shared.own) == self.is_own;
+        let covered_offers = self
+            .agencies
+            .iter()
+            .filter(|(agency, _)| is_in_good_standing(agency))
+            .filter_map(|(agency, followed)| Some((agency, followed.offer.as_ref()?)));
 
         let mut state = shared.state();
-        let combined =
-            state.offers.iter().filter(|(agency, _)| !is_covered(agency)).chain(followed());
-        let offers: Offers = combined.map(|(agency, offer)| (*agency, offer.clone())).collect();
-        let offers = shared.followers.locate(offers, &shared.index.topology());
+        let other_offers = state.offers.iter().filter(|(agency, _)| !self.covers(shared, agency));
+        let offers: Offers = other_offers
+            .chain(covered_offers)
+            .map(|(agency, offer)| (*agency, offer.clone()))
+            .collect();
+        let offers = shared.followers.with_hosts(offers, &shared.index.topology());
         if offers != *state.offers {
             let offers = Arc::new(offers);
             shared.cache.downloader().set_offers(Arc::clone(&offers));
@@ -431,6 +438,29 @@ impl Follower {
             offers.iter().map(|(agency, _)| *agency).filter(|agency| *agency != shared.own);
         shared.ledger().set_agencies(offering, |agency| is_out(&shared.index, agency));
     }
+}
+
+/// Gives the planner the files of some datasets. Returns whether all could be determined.
+fn list_datasets(shared: &Shared, agency: AgencyId, datasets: &BTreeSet<EntityId>) -> bool {
+    if !datasets.is_empty() {
+        // A file may be moving from one dataset to another.
+        shared.state().complete.remove(&agency);
+    }
+
+    let mut are_all_files_known = true;
+    for dataset in datasets {
+        let files = servable_editions(&shared.index, DatasetRef { agency, dataset: *dataset });
+        are_all_files_known &= files.is_some();
+        let listed = listed_editions(&files.unwrap_or_default());
+        shared.state().planner.list(agency, *dataset, &listed, now());
+    }
+    are_all_files_known
+}
+
+/// Returns whether no commit has replaced a catalogue since it was read.
+fn is_still_current(shared: &Shared, catalogue: &Arc<Catalogue>) -> bool {
+    let current = shared.index.reader().catalogue(&catalogue.id());
+    current.is_some_and(|current| Arc::ptr_eq(&current, catalogue))
 }
 
 /// Returns whether the store shows exactly the records of the agency's newest known head.
@@ -464,23 +494,24 @@ fn changed_datasets(
 ) -> Result<Option<BTreeSet<EntityId>>, StoreError> {
     let reader = shared.index.reader();
     let agency = catalogue.id();
-    let mut datasets = BTreeSet::new();
-    let cost = u64::try_from(changed.len()).unwrap_or(u64::MAX).saturating_mul(SCAN_SPEEDUP);
-    if changed.len() > LOOKUPS_MAX && cost > catalogue.live_count {
+    let lookup_cost = u64::try_from(changed.len()).unwrap_or(u64::MAX).saturating_mul(SCAN_SPEEDUP);
+    let is_scan_faster = changed.len() > LOOKUPS_MAX && lookup_cost > catalogue.live_count;
+    if is_scan_faster {
         return Ok(None);
     }
 
-    let has_removals = reader.removals().of(&agency).is_some();
+    // A removal may have left only the remainder of a list of editions, and that may be gone by now.
+    let may_have_lost_lists = reader.removals().of(&agency).is_some() && agency != shared.own;
+    let mut datasets = BTreeSet::new();
     for entity in changed {
-        // A removal may have left only the remainder of the list, and that may be gone by now.
-        if reader.agency_of(&EntityId::of(&agency, &Editions::iri(entity))).is_some()
-            || (has_removals && agency != shared.own)
-        {
+        let has_editions =
+            reader.agency_of(&EntityId::of(&agency, &Editions::iri(entity))).is_some();
+        if has_editions || may_have_lost_lists {
             datasets.insert(*entity);
         }
         // A withdrawal names the IRI of the editions. A record that is gone names nothing.
-        let record = reader.newest_of(&agency, entity)?;
-        let Some(Ok(Some(iri))) = record.map(|record| record.iri()) else { return Ok(None) };
+        let Some(record) = reader.newest_of(&agency, entity)? else { return Ok(None) };
+        let Ok(Some(iri)) = record.iri() else { return Ok(None) };
         datasets.extend(Editions::dataset_of(&iri));
     }
     Ok(Some(datasets))
@@ -515,10 +546,14 @@ fn all_datasets(
     Ok(datasets)
 }
 
-fn listed(files: &[DataFile]) -> Vec<ListedFile> {
+fn listed_editions(files: &[DataFile]) -> Vec<ListedFile> {
     let editions = files.iter().flat_map(|file| file.editions.iter().enumerate());
     editions
-        .map(|(age, it)| ListedFile { file: it.file, bytes: it.bytes, is_newest: age == 0 })
+        .map(|(age, edition)| ListedFile {
+            file: edition.file,
+            bytes: edition.bytes,
+            is_newest: age == 0,
+        })
         .collect()
 }
 
@@ -531,17 +566,25 @@ fn delete_removed(shared: &Shared, catalogue: &Catalogue) {
     let index = &shared.index;
     let agency = &catalogue.id();
     let removals = index.reader().removals().of(agency);
-    delete_unlisted(shared, Some(agency), |key, dataset| {
+    let has_signed_removal = |dataset: &EntityId, file: FileId| {
         let mut signed = removals.iter().flat_map(|set| set.removals());
-        let is_known = index.hidden().hides(dataset)
-            || signed.any(|removal| (removal.dataset, removal.file) == (*dataset, key.file))
-            || (is_filled(catalogue)
-                && !is_stale(shared, catalogue)
-                && matches!(index.reader().file_list(agency, dataset), Ok(Some(_))));
-        is_known
-            && index
-                .public_files(agency, dataset)
-                .is_ok_and(|files| !hashes(&files).contains(&key.file))
+        signed.any(|removal| removal.dataset == *dataset && removal.file == file)
+    };
+    let has_reliable_file_list = |dataset: &EntityId| {
+        is_filled(catalogue)
+            && !is_stale(shared, catalogue)
+            && matches!(index.reader().file_list(agency, dataset), Ok(Some(_)))
+    };
+    let no_longer_shares = |dataset: &EntityId, file: FileId| {
+        index.public_files(agency, dataset).is_ok_and(|files| !hashes(&files).contains(&file))
+    };
+
+    delete_unlisted(shared, Some(agency), |key, dataset| {
+        // Otherwise the file may be absent only because its record has not arrived.
+        let is_absence_proof = index.hidden().hides(dataset)
+            || has_signed_removal(dataset, key.file)
+            || has_reliable_file_list(dataset);
+        is_absence_proof && no_longer_shares(dataset, key.file)
     });
 }
 

@@ -52,20 +52,21 @@ impl Signed {
 }
 
 /// Keeps the signed offer current until the driver stops.
-pub(super) async fn publish(shared: Arc<Shared>) {
+pub(super) async fn keep_published(shared: Arc<Shared>) {
     let mut inputs = shared.inputs.subscribe();
     let mut live = shared.index.live();
-    let mut signed: Option<Signed> = None;
+    let mut last_signed: Option<Signed> = None;
     let reporter = OFFER.reporter();
     loop {
         inputs.mark_unchanged();
-        let Some(offer) = shared.blocking(unsigned_offer).await.flatten() else {
+        let Some(offer) = shared.blocking(offer_to_sign).await.flatten() else {
             reporter.succeeded();
             inputs.changed().await.ok();
             continue;
         };
 
-        if let Some(last) = &signed
+        // A second node with the same keys may keep replacing the offer, so a repeat backs off.
+        if let Some(last) = &last_signed
             && last.offer == offer
             && last.retry_at > Instant::now()
         {
@@ -98,12 +99,12 @@ pub(super) async fn publish(shared: Arc<Shared>) {
             }
             None => return,
         }
-        signed = Some(Signed::after(signed, offer, Instant::now()));
+        last_signed = Some(Signed::after(last_signed, offer, Instant::now()));
     }
 }
 
 /// Returns the offer that the node should sign now, unless it is signed already.
-fn unsigned_offer(shared: &Shared) -> Option<Offer> {
+fn offer_to_sign(shared: &Shared) -> Option<Offer> {
     let live = shared.index.driver_status().clone();
     let is_admitted =
         |agency: &AgencyId| matches!(live.council.admittance(agency), Admittance::Full);
@@ -112,30 +113,36 @@ fn unsigned_offer(shared: &Shared) -> Option<Offer> {
     }
 
     let offer = shared.state().planner.rules().offer(live.node);
-    let is_wanted = match listings::signed_offer(&shared.index, &shared.own).ok()? {
+    let needs_signing = match listings::signed_offer(&shared.index, &shared.own).ok()? {
         Some(signed) => signed != offer,
+        // The first offer waits until another agency has a use for it.
         None if live.council.is_open() => {
-            let has_room =
-                offer.room_bytes > 0 && (offer.is_for_everyone || !offer.pins.is_empty());
-            let catalogues = shared.index.reader().catalogues();
-            let has_others = catalogues.iter().any(|catalogue| catalogue.id() != shared.own);
-            (has_room && has_others) || is_accepted(shared)
+            is_useful_to_others(shared, &offer) || has_willing_holder(shared)
         }
         None => {
             live.council.members().any(|(agency, _)| *agency != shared.own && is_admitted(agency))
         }
     };
-    is_wanted.then_some(offer)
+    needs_signing.then_some(offer)
+}
+
+/// Returns whether an offer has room for somebody, and another agency is known.
+fn is_useful_to_others(shared: &Shared, offer: &Offer) -> bool {
+    let has_room = offer.room_bytes > 0 && (offer.is_for_everyone || !offer.pins.is_empty());
+    let catalogues = shared.index.reader().catalogues();
+    has_room && catalogues.iter().any(|catalogue| catalogue.id() != shared.own)
 }
 
 /// Returns whether another agency offers to hold some of this agency's files. Holders obey only
 /// the node that the publisher's own offer names.
-fn is_accepted(shared: &Shared) -> bool {
+fn has_willing_holder(shared: &Shared) -> bool {
     let offers = Arc::clone(&shared.state().offers);
     let ledger = shared.ledger();
-    let is_own = |pin: &Scope| matches!(pin, Scope::Dataset(dataset) if ledger.has_files(dataset));
+    let pins_own_dataset =
+        |pin: &Scope| matches!(pin, Scope::Dataset(dataset) if ledger.has_files(dataset));
     let accepts = |offer: &Offer| {
-        offer.accepts(&shared.own) || (offer.room_bytes > 0 && offer.pins.iter().any(is_own))
+        offer.accepts(&shared.own)
+            || (offer.room_bytes > 0 && offer.pins.iter().any(pins_own_dataset))
     };
     ledger.datasets().next().is_some() && offers.iter().any(|(_, offer)| accepts(offer))
 }

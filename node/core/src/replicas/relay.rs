@@ -11,7 +11,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
-use dela_p2p::RelayedPiece;
+use dela_p2p::{RelayedPiece, Topology};
 use dela_protocol::file_replicas::FileKey;
 use dela_protocol::id::{FileId, NodeId};
 use dela_protocol::pieces::{Leaves, PieceQuestion};
@@ -59,7 +59,12 @@ impl Relay {
 }
 
 /// A node to ask, with the listing and the size under which it may have the file.
-type Source = (NodeId, FileKey, u64);
+#[derive(Clone, Copy)]
+struct Source {
+    node: NodeId,
+    key: FileKey,
+    bytes: u64,
+}
 
 /// Returns the work of answering a peer from another node, if there is one to ask. Blocks.
 pub(super) fn start(
@@ -73,12 +78,37 @@ pub(super) fn start(
         return None;
     }
 
-    let is_leaf = |node: &NodeId| topology.host_of(node).is_none();
-    let is_for_leaf = is_leaf(&from);
+    let is_for_leaf = is_leaf(&topology, &from);
+    let sources = find_sources(shared, &topology, from, file)?;
+    if sources.is_empty() {
+        return None;
+    }
+
+    let shared = Arc::clone(shared);
+    let work = async move {
+        let slots = if is_for_leaf { &shared.relay.for_leaves } else { &shared.relay.for_hubs };
+        let _slot = slots.acquire().await.ok()?;
+        fetch_verified(&shared, sources, question).await
+    };
+    Some(Box::pin(async move { timeout(RELAYED_WITHIN, work).await.ok()? }))
+}
+
+fn is_leaf(topology: &Topology, node: &NodeId) -> bool {
+    topology.host_of(node).is_none()
+}
+
+/// Returns the connected nodes that may be asked for a file, or `None` if its listing has just gone.
+fn find_sources(
+    shared: &Shared,
+    topology: &Topology,
+    requester: NodeId,
+    file: FileId,
+) -> Option<Vec<Source>> {
+    let is_for_leaf = is_leaf(topology, &requester);
     let connected = super::runner::connected(&shared.index.driver_status());
     let keys: Vec<FileKey> = shared.state().planner.keys_of(file).take(SOURCES_MAX).collect();
 
-    let mut sources: Vec<Source> = Vec::new();
+    let mut sources = Vec::new();
     for key in keys.into_iter().filter(|key| shared.is_servable(key)) {
         let (_, bytes) = shared.state().planner.listing(&key)?;
         let offering_node = shared.state().offers.get(&key.agency).map(|offer| offer.node);
@@ -87,50 +117,40 @@ pub(super) fn start(
             None => topology.nodes.get(node).is_some_and(|view| view.agency == Some(key.agency)),
         };
 
-        let mut nodes = shared.cache.downloader().sources(&key);
-        // A leaf is asked only for its own agency's files, and another hub only on behalf of a
-        // leaf.
-        nodes.retain(|node| {
-            *node != from
-                && connected.contains_key(node)
-                && if is_leaf(node) { is_publisher(node) } else { is_for_leaf }
-        });
-        sources.extend(nodes.into_iter().map(|node| (node, key, bytes)));
+        for node in shared.cache.downloader().sources(&key) {
+            // A leaf is asked only for its own agency's files, and a hub only on behalf of a leaf.
+            let may_ask = if is_leaf(topology, &node) { is_publisher(&node) } else { is_for_leaf };
+            if may_ask && node != requester && connected.contains_key(&node) {
+                sources.push(Source { node, key, bytes });
+            }
+        }
     }
     sources.truncate(SOURCES_MAX);
-    if sources.is_empty() {
-        return None;
-    }
-
-    let shared = Arc::clone(shared);
-    let work = async move {
-        let Relay { for_leaves, for_hubs, .. } = &shared.relay;
-        let _slot = if is_for_leaf { for_leaves } else { for_hubs }.acquire().await.ok()?;
-        fetch(&shared, sources, question).await
-    };
-    Some(Box::pin(async move { timeout(RELAYED_WITHIN, work).await.ok()? }))
+    Some(sources)
 }
 
-async fn fetch(
+async fn fetch_verified(
     shared: &Arc<Shared>,
     mut sources: Vec<Source>,
     question: PieceQuestion,
 ) -> Option<Vec<u8>> {
     let PieceQuestion::Piece(file, number) = question else {
+        // The question is for the piece hashes, which a route has.
         return Some(find_route(shared, &sources).await?.leaves.bytes());
     };
 
     let is_usable = |route: &&Arc<Route>| {
-        route.file == file && sources.iter().any(|(node, ..)| *node == route.source)
+        route.file == file && sources.iter().any(|source| source.node == route.source)
     };
-    let mut known = shared.relay.routes.lock().iter().find(is_usable).cloned();
+    let mut remembered_route = shared.relay.routes.lock().iter().find(is_usable).cloned();
+    // Each round uses up one source.
     loop {
-        let route = match known.take() {
+        let route = match remembered_route.take() {
             Some(route) => route,
             None => find_route(shared, &sources).await?,
         };
-        let position = sources.iter().position(|(node, ..)| *node == route.source)?;
-        let (_, key, _) = sources.remove(position);
+        let position = sources.iter().position(|source| source.node == route.source)?;
+        let Source { key, .. } = sources.remove(position);
 
         let piece = shared.cache.downloader().ask(route.source, question).await;
         let verified = shared.blocking(move |shared| {
@@ -148,14 +168,15 @@ async fn fetch(
 /// Asks all sources for the piece hashes, and remembers the first that has them.
 async fn find_route(shared: &Shared, sources: &[Source]) -> Option<Arc<Route>> {
     let mut answers = FuturesUnordered::new();
-    for &(source, FileKey { file, .. }, bytes) in sources {
+    for &Source { node: source, key: FileKey { file, .. }, bytes } in sources {
         answers.push(async move {
             let answer = shared.cache.downloader().ask(source, PieceQuestion::Leaves(file)).await?;
             Some(Arc::new(Route { file, source, leaves: Leaves::read(&answer, &file, bytes)? }))
         });
     }
     loop {
-        let Some(route) = answers.next().await? else { continue };
+        let answer = answers.next().await?;
+        let Some(route) = answer else { continue };
         let mut routes = shared.relay.routes.lock();
         routes.push_front(Arc::clone(&route));
         routes.truncate(ROUTES_MAX);

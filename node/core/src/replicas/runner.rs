@@ -20,7 +20,7 @@ use dela_protocol::time::Timestamp;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt as _, StreamExt as _};
-use tokio::sync::oneshot;
+use tokio::sync::{oneshot, watch};
 use tokio_util::sync::CancellationToken;
 
 use super::storage::Holding;
@@ -70,7 +70,7 @@ struct Runner {
 }
 
 /// Runs the planner until the driver stops.
-pub(super) async fn run(shared: Arc<Shared>) {
+pub(super) async fn run_planner(shared: Arc<Shared>) {
     let mut live = shared.index.live();
     let mut liars = shared.cache.downloader().liars();
     // Until the listings are loaded, every replica would look unlisted.
@@ -93,7 +93,7 @@ pub(super) async fn run(shared: Arc<Shared>) {
             () = tokio::time::sleep(sleep) => {}
             Some(finished) = runner.tasks.next() => runner.report(finished),
             Ok(node) = liars.recv() => shared.state().planner.caught(&node, now()),
-            is_running = live.wait_for(|live| connected(live) != runner.peers).map(|it| it.is_ok()) => {
+            is_running = wait_for_other_peers(&mut live, &runner.peers) => {
                 if !is_running {
                     return;
                 }
@@ -107,13 +107,25 @@ pub(super) fn connected(live: &DriverStatus) -> BTreeMap<NodeId, Timestamp> {
     live.peers.iter().map(|peer| (peer.node, peer.connected_at)).collect()
 }
 
+/// Waits until the connected nodes differ from `peers`. Returns whether the driver still runs.
+pub(super) async fn wait_for_other_peers(
+    live: &mut watch::Receiver<DriverStatus>,
+    peers: &BTreeMap<NodeId, Timestamp>,
+) -> bool {
+    live.wait_for(|live| connected(live) != *peers).await.is_ok()
+}
+
 impl Runner {
     fn set_peers(&mut self, peers: BTreeMap<NodeId, Timestamp>) {
         let mut state = self.shared.state();
-        for (node, _) in self.peers.iter().filter(|(node, at)| peers.get(*node) != Some(*at)) {
+        for (node, _) in
+            self.peers.iter().filter(|(node, connected_at)| peers.get(*node) != Some(*connected_at))
+        {
             state.planner.peer_left(node, now());
         }
-        for (node, _) in peers.iter().filter(|(node, at)| self.peers.get(*node) != Some(*at)) {
+        for (node, _) in
+            peers.iter().filter(|(node, connected_at)| self.peers.get(*node) != Some(*connected_at))
+        {
             state.planner.peer_joined(node, now());
         }
         self.peers = peers;
@@ -121,25 +133,13 @@ impl Runner {
 
     /// Carries out one step of the planner, and returns how long to sleep.
     async fn step(&mut self) -> Duration {
-        let (actions, wake_at) = {
-            let mut state = self.shared.state();
-            let State { planner, has_stepped, complete, waiting, .. } = &mut *state;
-            if !core::mem::replace(has_stepped, true) {
-                self.shared.first_step.notify_all();
-            }
-            self.waiting.append(waiting);
-            let is_complete = |agency: &AgencyId| {
-                complete.contains(agency) || listings::is_out(&self.shared.index, agency)
-            };
-            (planner.step(now(), is_complete), planner.next_wake())
-        };
-
+        let (actions, wake_at) = self.plan_actions();
         let (changes, transfers): (Vec<Action>, Vec<Action>) = actions
             .into_iter()
             .partition(|action| matches!(action, Action::Delete { .. } | Action::Reassign { .. }));
         self.change_disk(changes).await;
         for action in transfers {
-            self.start(action);
+            self.start_transfer(action);
         }
 
         // Waiting callers are released only once the cancelled downloads have ended.
@@ -153,6 +153,21 @@ impl Runner {
         self.shared.steps.send_replace(());
         let sleep = wake_at.map_or(SLEEP_MAX, |at| at.since(now()));
         sleep.clamp(SLEEP_MIN, SLEEP_MAX)
+    }
+
+    /// Returns the planner's actions, and when it wants its next step.
+    fn plan_actions(&mut self) -> (Vec<Action>, Option<Timestamp>) {
+        let mut state = self.shared.state();
+        let State { planner, has_stepped, complete, waiting, .. } = &mut *state;
+        if !*has_stepped {
+            *has_stepped = true;
+            self.shared.first_step.notify_all();
+        }
+        self.waiting.append(waiting);
+        let is_complete = |agency: &AgencyId| {
+            complete.contains(agency) || listings::is_out(&self.shared.index, agency)
+        };
+        (planner.step(now(), is_complete), planner.next_wake())
     }
 
     /// Deletes and reassigns replicas, and tidies the interrupted downloads.
@@ -169,47 +184,54 @@ impl Runner {
             return;
         }
         let running: BTreeSet<FileKey> = self.downloads.keys().copied().collect();
-        let changed = self.shared.blocking(move |shared| {
+        let has_partials_left = self.shared.blocking(move |shared| {
             shared.retry_deletions();
             for change in &changes {
                 shared.apply(change, &running);
             }
             must_tidy && shared.tidy_partials(&running)
         });
-        self.has_partials = changed.await.unwrap_or(true);
+        self.has_partials = has_partials_left.await.unwrap_or(true);
     }
 
-    fn start(&mut self, action: Action) {
-        let shared = Arc::clone(&self.shared);
+    fn start_transfer(&mut self, action: Action) {
         match action {
             Action::Ask { agency, node, challenges } => {
-                let task = tokio::spawn(async move {
-                    let asked = shared.ask(node, Question::Audit(challenges));
-                    shared.stop.run_until_cancelled(asked).await.flatten()
-                });
-                let finished =
-                    task.map(move |joined| Finished::Audit(agency, joined.ok().flatten()));
-                self.tasks.push(finished.boxed());
+                self.start_audit(agency, node, Question::Audit(challenges));
             }
             Action::Fetch { key, dataset, bytes, role } => {
-                let running = self.downloads.values().map(|(bytes, _)| *bytes);
-                let needed = running.fold(bytes, u64::saturating_add);
-                let cancel = shared.stop.child_token();
-                self.downloads.insert(key, (bytes, cancel.clone()));
-
-                let position = shared.index.reader().position_of(&key.agency);
+                let position = self.shared.index.reader().position_of(&key.agency);
                 let holding = Holding { role, dataset, position: position.unwrap_or_default() };
-                let (done, result) = oneshot::channel();
-                self.shared.tasks.spawn("replica download", async move {
-                    let fetched = fetch(shared, key, (bytes, needed), holding, cancel).await;
-                    done.send(outcome(&key, fetched)).ok();
-                });
-                let result = result.map(|received| received.unwrap_or(FetchOutcome::NoSource));
-                self.tasks.push(result.map(move |outcome| Finished::Fetch(key, outcome)).boxed());
+                self.start_download(key, bytes, holding);
             }
             // `step` passes these to `change_disk`.
             Action::Delete { .. } | Action::Reassign { .. } => {}
         }
+    }
+
+    fn start_audit(&self, agency: AgencyId, node: NodeId, question: Question) {
+        let shared = Arc::clone(&self.shared);
+        let task = tokio::spawn(async move {
+            shared.stop.run_until_cancelled(shared.ask(node, question)).await.flatten()
+        });
+        let finished = task.map(move |joined| Finished::Audit(agency, joined.ok().flatten()));
+        self.tasks.push(finished.boxed());
+    }
+
+    fn start_download(&mut self, key: FileKey, bytes: u64, holding: Holding) {
+        let shared = Arc::clone(&self.shared);
+        let running_sizes = self.downloads.values().map(|(bytes, _)| *bytes);
+        let room_needed = running_sizes.fold(bytes, u64::saturating_add);
+        let cancel = shared.stop.child_token();
+        self.downloads.insert(key, (bytes, cancel.clone()));
+
+        let (sender, receiver) = oneshot::channel();
+        self.shared.tasks.spawn("replica download", async move {
+            let stored = store_replica(shared, key, bytes, room_needed, holding, cancel).await;
+            sender.send(report_outcome(&key, stored)).ok();
+        });
+        let outcome = receiver.map(|received| received.unwrap_or(FetchOutcome::NoSource));
+        self.tasks.push(outcome.map(move |outcome| Finished::Fetch(key, outcome)).boxed());
     }
 
     fn report(&mut self, finished: Finished) {
@@ -233,26 +255,30 @@ impl Runner {
     }
 }
 
-/// Stores one replica, from this disk or from other nodes. The disk must have room for `needed`
-/// bytes, which include the other running downloads. Returns whether the file was found.
-async fn fetch(
+/// Stores one replica, from this disk or from other nodes. The disk must have `room_needed` bytes,
+/// which include the other running downloads. Returns whether the file was found.
+async fn store_replica(
     shared: Arc<Shared>,
     key: FileKey,
-    (bytes, needed): (u64, u64),
+    bytes: u64,
+    room_needed: u64,
     holding: Holding,
     cancel: CancellationToken,
 ) -> io::Result<bool> {
-    let local = shared.blocking(move |shared| {
-        if shared.storage.share(&key, bytes, holding)? {
+    let from_this_disk = shared.blocking(move |shared| {
+        let is_held_already = shared.storage.share(&key, bytes, holding)?;
+        if is_held_already {
             return Ok(true);
         }
-        if !Disk::of(shared.storage.files().folder()).takes_replicas(needed) {
+        if !Disk::of(shared.storage.files().folder()).takes_replicas(room_needed) {
             return Err(io::Error::from(io::ErrorKind::StorageFull));
         }
         shared.storage.prepare_download()?;
-        shared.link(&key, bytes, holding)
+        shared.link_local_copy(&key, bytes, holding)
     });
-    if local.await.transpose()? == Some(true) {
+    if let Some(is_stored) = from_this_disk.await
+        && is_stored?
+    {
         return Ok(true);
     }
 
@@ -264,14 +290,14 @@ async fn fetch(
         Some(Err(_)) | None => return Ok(false),
     };
 
-    let kept =
+    let is_stored =
         shared.blocking(move |shared| shared.storage.keep(&key, bytes, holding, &path, &leaves));
-    kept.await.unwrap_or(Ok(false))
+    is_stored.await.unwrap_or(Ok(false))
 }
 
-fn outcome(key: &FileKey, ended: io::Result<bool>) -> FetchOutcome {
+fn report_outcome(key: &FileKey, was_stored: io::Result<bool>) -> FetchOutcome {
     let reporter = STORING.reporter().about(key.file);
-    match ended {
+    match was_stored {
         Ok(true) => {
             reporter.succeeded();
             tracing::debug!(agency.id = %key.agency.short(), file = %key.file, "stored a replica");
@@ -291,9 +317,9 @@ fn outcome(key: &FileKey, ended: io::Result<bool>) -> FetchOutcome {
 impl Shared {
     /// Stores a replica from the agency's own files or from the cache. Only a file that any peer
     /// could download is used, so that naming a hash reveals nothing.
-    fn link(&self, key: &FileKey, bytes: u64, holding: Holding) -> io::Result<bool> {
-        let own = FileKey { agency: self.own, ..*key };
-        if self.is_servable(&own)
+    fn link_local_copy(&self, key: &FileKey, bytes: u64, holding: Holding) -> io::Result<bool> {
+        let own_key = FileKey { agency: self.own, ..*key };
+        if self.is_servable(&own_key)
             && self.storage.link(key, bytes, holding, self.publisher.files())?
         {
             return Ok(true);

@@ -51,7 +51,7 @@ pub(super) fn watch_for_damage(shared: &Arc<Shared>) {
 }
 
 /// Scrubs replicas until the runtime stops.
-pub(super) async fn run(shared: Arc<Shared>) {
+pub(super) async fn keep_scrubbing(shared: Arc<Shared>) {
     let mut due = Vec::new();
     let mut search_at = Instant::now();
     let reporter = SCRUBBER.reporter();
@@ -61,40 +61,47 @@ pub(super) async fn run(shared: Arc<Shared>) {
             let Some(scrubbed) = shared.blocking(move |shared| scrub(shared, &file)).await else {
                 return;
             };
-            let bytes = scrubbed.as_ref().copied().unwrap_or_default();
-            let pace = Duration::from_millis(bytes / BYTES_PER_MILLISECOND);
-            let pause = reporter.record(scrubbed).unwrap_or(pace);
+            let bytes_read = scrubbed.as_ref().copied().unwrap_or_default();
+            let throttle = Duration::from_millis(bytes_read / BYTES_PER_MILLISECOND);
+            let pause = reporter.record(scrubbed).unwrap_or(throttle);
             tokio::time::sleep(pause + PAUSE_PER_FILE).await;
         } else if search_at <= Instant::now() {
-            let Some((found, wait)) = shared.blocking(find_due).await else { return };
-            due = found;
-            search_at = Instant::now() + wait.max(SEARCH_EVERY);
+            let Some(plan) = shared.blocking(plan_scrubs).await else { return };
+            due = plan.due;
+            search_at = Instant::now() + plan.until_next_due.max(SEARCH_EVERY);
         } else {
             tokio::time::timeout_at(search_at, shared.suspicion.notified()).await.ok();
         }
     }
 }
 
-/// Returns the replicas that are due, the most overdue last, and the time until the next one is.
-fn find_due(shared: &Shared) -> (Vec<FileId>, Duration) {
+struct ScrubPlan {
+    /// The replicas that are due, the most overdue last.
+    due: Vec<FileId>,
+    until_next_due: Duration,
+}
+
+/// Finds the replicas that are due.
+fn plan_scrubs(shared: &Shared) -> ScrubPlan {
     let held: Vec<FileId> = shared.state().planner.copies().map(|copy| copy.key.file).collect();
     let mut due = Vec::new();
-    let mut wait = SCRUB_EVERY;
+    let mut until_next_due = SCRUB_EVERY;
     for file in held {
-        let age = age(shared.storage.files().verified_at(&file));
-        match SCRUB_EVERY.checked_sub(age) {
-            Some(left) => wait = wait.min(left),
-            None => due.push((age, file)),
+        let since_verified = time_since(shared.storage.files().verified_at(&file));
+        match SCRUB_EVERY.checked_sub(since_verified) {
+            Some(until_due) => until_next_due = until_next_due.min(until_due),
+            None => due.push((since_verified, file)),
         }
     }
 
+    // The most overdue comes last, since the caller pops. A file may be held for several agencies.
     due.sort_unstable();
     due.dedup_by_key(|(_, file)| *file);
-    (due.into_iter().map(|(_, file)| file).collect(), wait)
+    ScrubPlan { due: due.into_iter().map(|(_, file)| file).collect(), until_next_due }
 }
 
 /// Returns the time since a verification. One that is unknown or in the future counts as none.
-fn age(verified_at: Option<SystemTime>) -> Duration {
+fn time_since(verified_at: Option<SystemTime>) -> Duration {
     verified_at.and_then(|at| at.elapsed().ok()).unwrap_or(Duration::MAX)
 }
 

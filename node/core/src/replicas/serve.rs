@@ -6,7 +6,7 @@
 //! - `Removed` is sent only if the node has the removal, none of the file's bytes, and has erased
 //!   the records with its rows.
 
-use std::cell::LazyCell;
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
@@ -60,7 +60,10 @@ impl AuditBudgets {
         buckets.retain(|_, bucket| !bucket.is_full(now));
         let full = Bucket::new(BUDGET_BYTES, BUDGET_BYTES, BUDGET_PERIOD);
         let bucket = buckets.entry(node).or_insert(full);
-        let delay = Some(bucket.ready_at(bytes, now).since(now)).filter(|it| *it <= DELAY_MAX)?;
+        let delay = bucket.ready_at(bytes, now).since(now);
+        if delay > DELAY_MAX {
+            return None;
+        }
         bucket.charge(bytes, now);
         Some(delay)
     }
@@ -79,7 +82,7 @@ impl FileService for PeerService {
     fn piece(&self, question: &PieceQuestion) -> Option<Vec<u8>> {
         let (PieceQuestion::Leaves(file) | PieceQuestion::Piece(file, _)) = question;
         let shared = &*self.0;
-        let read = |place: Place| {
+        let read_from = |place: Place| {
             let files = shared.files(place);
             files.find_requested(file)?;
             if !shared.may_serve(place, file) {
@@ -88,12 +91,12 @@ impl FileService for PeerService {
             match files.read_verified(question) {
                 Ok(bytes) => bytes,
                 Err(error) => {
-                    shared.report(place, file, &error);
+                    shared.start_repair(place, file, &error);
                     None
                 }
             }
         };
-        Place::ALL.into_iter().find_map(read)
+        Place::ALL.into_iter().find_map(read_from)
     }
 
     fn relay(&self, from: NodeId, question: PieceQuestion) -> Option<RelayedPiece> {
@@ -104,7 +107,8 @@ impl FileService for PeerService {
 
     fn answer(&self, from: NodeId, question: Question) -> Answer {
         let shared = &*self.0;
-        let Some(delay) = shared.budgets.charge(from, shared.cost(&question), now()) else {
+        let Some(delay) = shared.budgets.charge(from, shared.bytes_to_read(&question), now())
+        else {
             // An answer without replies counts as none, and the peer asks again later.
             return Answer { agency: shared.own, replies: Vec::new() };
         };
@@ -130,6 +134,74 @@ enum Place {
 
 impl Place {
     const ALL: [Self; 3] = [Self::Own, Self::Replicas, Self::Cache];
+}
+
+/// Builds the proof of a chunk. Fails if the stored piece is missing or damaged.
+fn verified_proof(files: &Files, file: &FileId, bytes: u64, chunk: u32) -> io::Result<Proof> {
+    let piece = files.piece(file, Proof::piece_of(chunk))?;
+    piece
+        .and_then(|piece| Proof::build(&piece.leaves, bytes, chunk, &piece.bytes))
+        .filter(|proof| proof.verify(file, bytes, chunk))
+        .ok_or_else(|| io::Error::from(io::ErrorKind::InvalidData))
+}
+
+/// Decides whether the records with the rows of an agency's removed files are erased on this node.
+struct ErasureCheck<'a> {
+    shared: &'a Shared,
+    agency: &'a AgencyId,
+    /// A position of the agency's catalogue that no longer lists the files.
+    position: Position,
+    has_reached_position: bool,
+    /// A node that blocks the publisher has none of its catalogue, and deletes all its files.
+    is_out: bool,
+    /// The result of [`Shared::frozen_editions`], once it is needed.
+    frozen: OnceCell<Option<(Position, BTreeSet<FileId>)>>,
+}
+
+impl<'a> ErasureCheck<'a> {
+    fn new(shared: &'a Shared, agency: &'a AgencyId, position: Position) -> Self {
+        let has_reached_position =
+            shared.index.reader().catalogue(agency).is_some_and(|catalogue| {
+                let head = catalogue.head.as_ref();
+                catalogue.is_checked() && head.is_some_and(|head| head.position() >= position)
+            });
+        let is_out = listings::is_out(&shared.index, agency);
+        Self { shared, agency, position, has_reached_position, is_out, frozen: OnceCell::new() }
+    }
+
+    fn is_erased(&self, file: &FileId) -> bool {
+        let reader = self.shared.index.reader();
+        // A suspended member's signed removal arrives without its records.
+        let has_signed_removal = reader.removals().is_removed(self.agency, file);
+        let has_catalogue = reader.catalogue(self.agency).is_some();
+        let are_old_records_gone = || self.are_old_records_gone(has_catalogue);
+
+        let pending_erasure = reader.removals().urgency_of(self.agency, file);
+        match pending_erasure {
+            None => has_signed_removal || are_old_records_gone() || self.is_unlisted_for_good(file),
+            // The day's rewrite may have come between the new record and the signed removal.
+            // The position of an agency that is out says nothing about that.
+            Some(Urgency::Routine) => !self.is_out && are_old_records_gone(),
+            Some(_) => false,
+        }
+    }
+
+    fn are_old_records_gone(&self, has_catalogue: bool) -> bool {
+        let removals = self.shared.index.reader().removals();
+        if self.is_out {
+            !has_catalogue || removals.require_erased(self.agency, Position::START)
+        } else {
+            self.has_reached_position && removals.require_erased(self.agency, self.position)
+        }
+    }
+
+    /// No later record of a suspended member arrives, so its catalogue here is the last word.
+    fn is_unlisted_for_good(&self, file: &FileId) -> bool {
+        let frozen = self.frozen.get_or_init(|| self.shared.frozen_editions(self.agency));
+        let Some((position, listed)) = frozen else { return false };
+        let removals = self.shared.index.reader().removals();
+        !listed.contains(file) && removals.require_erased(self.agency, *position)
+    }
 }
 
 impl Shared {
@@ -176,12 +248,12 @@ impl Shared {
         match files.piece(&key.file, u32::try_from(number).unwrap_or_default()) {
             Ok(Some(_)) => self.state().planner.checked(key, now()),
             Ok(None) => {}
-            Err(error) => self.report(Place::Replicas, &key.file, &error),
+            Err(error) => self.start_repair(Place::Replicas, &key.file, &error),
         }
     }
 
     /// Starts the repair of a file that could not be read.
-    fn report(&self, place: Place, file: &FileId, error: &io::Error) {
+    fn start_repair(&self, place: Place, file: &FileId, error: &io::Error) {
         tracing::debug!(%file, ?place, %error, "cannot read a file for a peer");
         if !is_damage(error) {
             return;
@@ -199,7 +271,7 @@ impl Shared {
     }
 
     /// Returns the bytes that the answer to a question may read.
-    fn cost(&self, question: &Question) -> u64 {
+    fn bytes_to_read(&self, question: &Question) -> u64 {
         match question {
             Question::Audit(challenges) => {
                 let state = self.state();
@@ -250,16 +322,10 @@ impl Shared {
         }
 
         let place = if key.agency == self.own { Place::Own } else { Place::Replicas };
-        let proof = self.files(place).piece(&key.file, Proof::piece_of(*chunk)).and_then(|piece| {
-            let proof =
-                piece.and_then(|piece| Proof::build(&piece.leaves, bytes, *chunk, &piece.bytes));
-            let proof = proof.filter(|proof| proof.verify(&key.file, bytes, *chunk));
-            proof.ok_or_else(|| io::Error::from(io::ErrorKind::InvalidData))
-        });
-        match proof {
+        match verified_proof(self.files(place), &key.file, bytes, *chunk) {
             Ok(proof) => Reply::Proof(proof),
             Err(error) => {
-                self.report(place, &key.file, &error);
+                self.start_repair(place, &key.file, &error);
                 Reply::Absent
             }
         }
@@ -289,78 +355,51 @@ impl Shared {
         Some((catalogue.head.as_ref()?.position(), listed))
     }
 
-    /// Replies for each removed file. `Unlisted` also means that the deletion is not done yet.
+    /// Replies for each removed file.
     fn confirm_removal(
         &self,
         agency: &AgencyId,
         position: Position,
         files: &[FileId],
     ) -> Vec<Reply> {
-        let has_removal = self.index.reader().catalogue(agency).is_some_and(|catalogue| {
-            let head = catalogue.head.as_ref();
-            catalogue.is_checked() && head.is_some_and(|head| head.position() >= position)
-        });
-
-        // A node that blocks the publisher has none of its catalogue, and deletes all its files.
-        let is_out = listings::is_out(&self.index, agency);
-        let removals = self.index.reader().removals();
-        // No later record of a suspended member arrives, so its catalogue here is the last word.
-        let frozen = LazyCell::new(|| self.frozen_editions(agency));
-        let is_unlisted_for_good = |file: &FileId| {
-            frozen.as_ref().is_some_and(|(position, listed)| {
-                !listed.contains(file) && removals.require_erased(agency, *position)
-            })
-        };
-
-        let is_erased = |file: &FileId| {
-            // A suspended member's signed removal arrives without its records.
-            let is_signed = removals.is_removed(agency, file);
-            let is_unknown = self.index.reader().catalogue(agency).is_none();
-            let position = if is_out { Position::START } else { position };
-            let is_replaced = || {
-                (is_out && is_unknown)
-                    || ((has_removal || is_out) && removals.require_erased(agency, position))
-            };
-            match removals.urgency_of(agency, file) {
-                None => is_signed || is_replaced() || is_unlisted_for_good(file),
-                // The day's rewrite may have come between the new record and the signed removal.
-                // The position of an agency that is out says nothing about that.
-                Some(Urgency::Routine) => !is_out && is_replaced(),
-                Some(_) => false,
-            }
-        };
-
-        // Another publisher of the same bytes, such as a successor, has the rows in its records too.
-        let has_rows_elsewhere = |file: &FileId| {
-            let mut others = removals.marked().into_keys().filter(|other| other != agency);
-            let is_listed = self.state().planner.keys_of(*file).any(|key| key.agency != *agency);
-            is_listed || others.any(|other| removals.urgency_of(&other, file).is_some())
-        };
-
+        let erasure = ErasureCheck::new(self, agency, position);
         listings::refresh_for_peer(self);
         // A download moves from there into its folder, so the downloads are read first.
         let Ok(partials) = self.storage.partials() else {
             return vec![Reply::Unlisted; files.len()];
         };
-        let partials: BTreeSet<FileId> =
+        let downloading: BTreeSet<FileId> =
             partials.iter().filter(|(.., bytes)| *bytes > 0).map(|(_, key, _)| key.file).collect();
 
         let reply = |file: &FileId| {
-            let listing = self.state().planner.listing(&FileKey { file: *file, agency: *agency });
-            let places =
-                Place::ALL.into_iter().filter(|place| self.files(*place).find(file).is_some());
-            let places: Vec<Place> = places.collect();
-            if listing.is_some() || partials.contains(file) || !is_erased(file) {
+            let key = FileKey { file: *file, agency: *agency };
+            let is_listed = self.state().planner.listing(&key).is_some();
+            let places_with_bytes: Vec<Place> = Place::ALL
+                .into_iter()
+                .filter(|place| self.files(*place).find(file).is_some())
+                .collect();
+            // `Unlisted` also means that the deletion is not done yet.
+            if is_listed || downloading.contains(file) || !erasure.is_erased(file) {
                 Reply::Unlisted
-            } else if places.is_empty() {
-                if has_rows_elsewhere(file) { Reply::Kept } else { Reply::Removed }
-            } else if places.iter().any(|place| self.may_serve(*place, file)) {
+            } else if places_with_bytes.is_empty() {
+                if self.has_rows_from_others(&key) { Reply::Kept } else { Reply::Removed }
+            } else if places_with_bytes.iter().any(|place| self.may_serve(*place, file)) {
                 Reply::Kept
             } else {
                 Reply::Unlisted
             }
         };
         files.iter().map(reply).collect()
+    }
+
+    /// Another publisher of the same bytes, such as a successor, has the rows in its records too.
+    fn has_rows_from_others(&self, FileKey { file, agency }: &FileKey) -> bool {
+        let removals = self.index.reader().removals();
+        let mut others_erasing = removals.marked().into_keys().filter(|other| other != agency);
+        let is_listed_by_other =
+            self.state().planner.keys_of(*file).any(|key| key.agency != *agency);
+        is_listed_by_other
+            || others_erasing.any(|other| removals.urgency_of(&other, file).is_some())
     }
 }
 

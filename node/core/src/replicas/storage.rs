@@ -76,10 +76,8 @@ impl ReplicaStorage {
                 let mut positions = self.positions.lock();
                 let latest = positions.entry(*agency).or_default();
                 *latest = holding.position.max(*latest);
+                copies.push((FileKey { file, agency: *agency }, bytes, holding.role));
             }
-            copies.extend(
-                note.into_iter().map(|(agency, it)| (FileKey { file, agency }, bytes, it.role)),
-            );
         }
         self.files.remove(&orphans)?;
         Ok(copies)
@@ -133,15 +131,17 @@ impl ReplicaStorage {
         key: &FileKey,
         bytes: u64,
         holding: Holding,
-        from: &Files,
+        folder: &Files,
     ) -> io::Result<bool> {
-        let Some(path) = from.find(&key.file) else { return Ok(false) };
-        if from.length(&key.file) != bytes {
+        let Some(path) = folder.find(&key.file) else { return Ok(false) };
+        if folder.length(&key.file) != bytes {
             return Ok(false);
         }
         // A cached file may be evicted at any moment.
         let received = self.files.receive_from(&path).ok();
-        let Some(received) = received.filter(|it| it.file == key.file) else { return Ok(false) };
+        let Some(received) = received.filter(|received| received.file == key.file) else {
+            return Ok(false);
+        };
         self.keep(key, bytes, holding, received.draft.path(), received.leaves())
     }
 
@@ -218,7 +218,7 @@ impl ReplicaStorage {
         for entry in unless_missing(fs::read_dir(self.partial_folder()))?.into_iter().flatten() {
             partials.extend(describe(&entry?));
         }
-        partials.sort_unstable_by(|one, other| other.cmp(one));
+        partials.sort_unstable_by(|first, second| second.cmp(first));
         Ok(partials)
     }
 
@@ -230,21 +230,22 @@ impl ReplicaStorage {
         room_bytes: u64,
         is_wanted: impl Fn(&FileKey) -> bool,
     ) -> io::Result<bool> {
-        let mut count = 0;
-        let mut left = room_bytes.min(PARTIAL_BYTES_MAX);
+        let mut kept_count = 0;
+        let mut room_left = room_bytes.min(PARTIAL_BYTES_MAX);
         for (written_at, key, bytes) in self.partials()? {
             if running.contains(&key) {
                 continue;
             }
             let is_recent = written_at.elapsed().unwrap_or_default() < PARTIAL_AGE_MAX;
-            if is_recent && count < PARTIALS_MAX && (1..=left).contains(&bytes) && is_wanted(&key) {
-                count += 1;
-                left -= bytes;
+            let fits = kept_count < PARTIALS_MAX && (1..=room_left).contains(&bytes);
+            if is_recent && fits && is_wanted(&key) {
+                kept_count += 1;
+                room_left -= bytes;
             } else {
                 fs::remove_file(self.partial_path(&key))?;
             }
         }
-        Ok(count > 0)
+        Ok(kept_count > 0)
     }
 }
 

@@ -80,7 +80,7 @@ impl AnnualReport {
     /// Collects the figures for an agency.
     pub fn new(index: &Index, agency: &AgencyId, language: Language) -> Result<Self, IndexError> {
         let today = Day::of(now());
-        let newest = SearchRequest {
+        let newest_datasets = SearchRequest {
             filters: Filters::default()
                 .with(Term::Agency, [agency.to_string()])
                 .with(Term::Kind, [kind_name(DatasetKind::Dataset)]),
@@ -89,13 +89,13 @@ impl AnnualReport {
             ..SearchRequest::default()
         };
 
-        let notes = |kinds: &[NoteKind]| -> Result<Vec<NoteSummary>, IndexError> {
+        let recent_notes = |kinds: &[NoteKind]| -> Result<Vec<NoteSummary>, IndexError> {
             let request = NotesRequest::newest(kinds, NOTES_SHOWN).about([profile_iri(agency)]);
-            let is_recent = |one: &NoteSummary| Day::of(one.signed_at) >= today.before(YEAR_DAYS);
+            let is_recent = |note: &NoteSummary| Day::of(note.signed_at) >= today.before(YEAR_DAYS);
             Ok(index.notes(&request)?.notes.into_iter().filter(is_recent).collect())
         };
         let mut asked = Vec::new();
-        for note in notes(&[NoteKind::Request, NoteKind::Question])? {
+        for note in recent_notes(&[NoteKind::Request, NoteKind::Question])? {
             asked.push((index.is_unanswered(&note)?, note));
         }
 
@@ -104,8 +104,8 @@ impl AnnualReport {
             insight: index.insight(Some(agency), language)?,
             quality: index.quality(Some(agency), language)?,
             uses: index.uses(Some(agency), DATASETS_SHOWN, today)?,
-            newest: index.search(&newest)?,
-            known: notes(&[NoteKind::Use])?,
+            newest: index.search(&newest_datasets)?,
+            known: recent_notes(&[NoteKind::Use])?,
             asked,
             unanswered: u64::try_from(index.unanswered_since(agency)?.len()).unwrap_or(u64::MAX),
             today,
@@ -124,27 +124,27 @@ impl AnnualReport {
 
     /// Returns the next steps, starting with the one that benefits the most people.
     pub fn recommendations(&self) -> Vec<Recommendation> {
-        let report = &self.insight;
-        let missed = |name: &str| {
-            let share = self
-                .quality
-                .indicators
-                .iter()
-                .find(|indicator| indicator.name == name && indicator.checked);
-            share.map_or(0, IndicatorShare::missed)
-        };
+        let InsightReport { datasets, open_licence, machine_readable, .. } = self.insight;
+        let without_keywords = self.misses_of("keyword_usage").max(self.misses_of("categories"));
         let if_any = |count: u64, step: fn(u64) -> Recommendation| (count > 0).then(|| step(count));
         let steps = [
             if_any(self.unanswered, Recommendation::AnswerRequests),
-            if_any(missed("access_url_status"), Recommendation::FixLinks),
-            if_any(report.datasets - report.open_licence, Recommendation::AddLicence),
-            if_any(report.datasets - report.machine_readable, Recommendation::AddFormat),
-            if_any(missed("contact_point"), Recommendation::AddContact),
-            if_any(missed("keyword_usage").max(missed("categories")), Recommendation::AddKeywords),
+            if_any(self.misses_of("access_url_status"), Recommendation::FixLinks),
+            if_any(datasets - open_licence, Recommendation::AddLicence),
+            if_any(datasets - machine_readable, Recommendation::AddFormat),
+            if_any(self.misses_of("contact_point"), Recommendation::AddContact),
+            if_any(without_keywords, Recommendation::AddKeywords),
             self.known.is_empty().then_some(Recommendation::AskAboutUses),
             Some(Recommendation::ReviewFailedSearches),
             Some(Recommendation::ShareMore),
         ];
         steps.into_iter().flatten().take(RECOMMENDATIONS_SHOWN).collect()
+    }
+
+    /// Counts the misses of a quality indicator. One that is not checked has none.
+    fn misses_of(&self, indicator: &str) -> u64 {
+        let mut shares = self.quality.indicators.iter();
+        let share = shares.find(|share| share.name == indicator && share.checked);
+        share.map_or(0, IndicatorShare::missed)
     }
 }

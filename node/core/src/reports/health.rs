@@ -92,9 +92,7 @@ impl HealthReporter<'_> {
         let mut status = self.index.status()?;
         status.sources = self.sources_status();
         status.backed_up_at = self.folder.backed_up_at();
-        let own = self.index.reader().catalogue(&self.index.own());
-        let keys = self.folder.path().zip(own);
-        if keys.is_some_and(|(folder, own)| problems::keys::is_replaced(folder, &own.agency)) {
+        if self.is_key_replaced() {
             // Responses are incomplete while the node is recovering, so that state must show.
             if status.state != NodeState::Recovering {
                 status.state = NodeState::Impaired;
@@ -102,6 +100,13 @@ impl HealthReporter<'_> {
             status.reason = Some(KEY_REPLACED.to_owned());
         }
         Ok(status)
+    }
+
+    fn is_key_replaced(&self) -> bool {
+        let Some(catalogue) = self.index.reader().catalogue(&self.index.own()) else {
+            return false;
+        };
+        self.folder.path().is_some_and(|data| problems::keys::is_replaced(data, &catalogue.agency))
     }
 
     /// Returns the status of the harvest sources.
@@ -121,12 +126,15 @@ impl HealthReporter<'_> {
     /// only whether an answer is overdue, as `/metrics` does, and counts no submissions.
     pub fn health_for(&self, role: Role, language: Language) -> Result<FullHealth, IndexError> {
         let mut report = self.health(language)?;
-        let questions = report.base.parts.iter_mut().find(|one| one.part == HealthPart::Questions);
-        if role < SEES_SUBMISSIONS
-            && let Some(questions) = questions
-        {
-            let message = if questions.state == HealthState::Good { NONE_OVERDUE } else { OVERDUE };
-            message.text(language).clone_into(&mut questions.message);
+        if role >= SEES_SUBMISSIONS {
+            return Ok(report);
+        }
+
+        // The full message counts the submissions, which this role may not see.
+        let checks = &mut report.base.parts;
+        if let Some(check) = checks.iter_mut().find(|check| check.part == HealthPart::Questions) {
+            let message = if check.state == HealthState::Good { NONE_OVERDUE } else { OVERDUE };
+            message.text(language).clone_into(&mut check.message);
         }
         Ok(report)
     }
@@ -141,9 +149,9 @@ impl HealthReporter<'_> {
     /// They are the submissions that the role may see and the unanswered notes. While the index is
     /// unavailable, only the submissions are included.
     pub fn unanswered_since(&self, role: Role) -> Vec<Timestamp> {
-        let letters = self.submissions_for(role);
+        let submissions = self.submissions_for(role);
         let mut since = self.index.unanswered_since(&self.index.own()).unwrap_or_default();
-        since.extend(letters.iter().map(|one| one.at));
+        since.extend(submissions.iter().map(|submission| submission.at));
         since.sort_unstable();
         since
     }
@@ -174,19 +182,20 @@ impl HealthReporter<'_> {
         depth: Depth,
     ) -> (FullHealth, CurrentProblems) {
         let say = Localiser(language);
-        let at = now();
+        let examined_at = now();
         let mut survey = Survey::default();
-        self.survey_node(&mut survey, status, at, depth, say);
-        self.survey(&mut survey, at, depth, say);
+        self.survey_node(&mut survey, status, examined_at, depth, say);
+        self.survey_services(&mut survey, examined_at, depth, say);
+        self.survey_catalogue(&mut survey, examined_at, say);
 
-        let mut health = survey.report(at);
-        let current = self.tracker.update(survey, at, say);
-        health.more.problems.clone_from(&current.list);
-        (health, current)
+        let mut health = survey.report(examined_at);
+        let problems = self.tracker.update(survey, examined_at, say);
+        health.more.problems.clone_from(&problems.list);
+        (health, problems)
     }
 
     /// Adds the problems of the services. A new source of problems is one more line here.
-    fn survey(&self, survey: &mut Survey, now: Timestamp, depth: Depth, say: Localiser) {
+    fn survey_services(&self, survey: &mut Survey, now: Timestamp, depth: Depth, say: Localiser) {
         problems::tasks::survey(self.tasks, survey, say);
         survey.found.extend(problems::settings::find(self.setting_faults, say));
         if let Some(data) = self.folder.path() {
@@ -214,7 +223,10 @@ impl HealthReporter<'_> {
             survey.found.extend(problems::withdrawals::find(withdrawals, say));
         }
         survey.found.extend(self.mailer.and_then(|mailer| mailer.problem(say)));
+    }
 
+    /// Adds the problems of what the agency has published.
+    fn survey_catalogue(&self, survey: &mut Survey, now: Timestamp, say: Localiser) {
         let export = self.details.map(|details| {
             problems::export::find(self.index, &details.current(), &self.tracker.export, say)
         });
@@ -298,20 +310,31 @@ impl HealthReporter<'_> {
         let role = roles.role.is_some().then(|| problems::hubs::role(&roles));
         examined.observe(survey, role, now, say);
 
-        let is_recovering = self.index.driver_status().is_recovering();
-        let own_files = self.publisher.own_files().check(depth);
-        files::observe(survey, &own_files, is_recovering, say);
-        if let Some(figures) = figures {
-            // After a start, the replica service needs a moment to read the catalogue.
-            let has_files = own_files.is_ok_and(|check| check.editions > 0);
-            let is_listed = !is_recovering && (figures.own_files > 0 || !has_files);
-            replicas::observe(survey, &figures, is_listed, say);
-        }
+        self.observe_files(survey, figures.as_ref(), depth, say);
         links::observe(survey, self.index.links(), say);
         records::observe(survey, self.index, say);
         if let Some(disk) = self.disk {
             let usage = if matches!(depth, Depth::Thorough) { disk.fresh() } else { disk.recent() };
             space::observe(survey, &usage, say);
         }
+    }
+
+    /// Observes the agency's own files, and their replicas.
+    fn observe_files(
+        &self,
+        survey: &mut Survey,
+        figures: Option<&ReplicaFigures>,
+        depth: Depth,
+        say: Localiser,
+    ) {
+        let is_recovering = self.index.driver_status().is_recovering();
+        let own_files = self.publisher.own_files().check(depth);
+        files::observe(survey, &own_files, is_recovering, say);
+
+        let Some(figures) = figures else { return };
+        // After a start, the replica service needs a moment to read the catalogue.
+        let has_files = own_files.is_ok_and(|check| check.editions > 0);
+        let is_listed = !is_recovering && (figures.own_files > 0 || !has_files);
+        replicas::observe(survey, figures, is_listed, say);
     }
 }

@@ -44,22 +44,22 @@ pub fn report(
     let is_indexed = index.await_search()?;
     let gaps = index.gaps_among(agency.map_or(&[], core::slice::from_ref));
     let sources = Sources::read(index, agency, period)?;
-    let before = sources.at(period.first.before(1));
-    let after = sources.at(period.last);
+    let before = sources.snapshot_at(period.first.before(1));
+    let after = sources.snapshot_at(period.last);
 
     let mut report = NetworkReport::default();
     report.period = period.name();
-    report.months = period.months().map(|month| sources.at(month).overview).collect();
+    report.months = period.months().map(|month| sources.snapshot_at(month).overview).collect();
     let months = period.first..=period.last;
-    let names = |applies: &dyn Fn(&Member) -> bool| {
+    let names_of_members = |applies: &dyn Fn(&Member) -> bool| {
         let members = sources.members.iter().filter(|member| applies(member));
         members.map(|member| member.name.clone()).collect()
     };
-    report.new_members = names(&|member| member.joined_within(&months));
-    report.left_members = names(&|member| member.left_within(&months));
+    report.new_members = names_of_members(&|member| member.joined_within(&months));
+    report.left_members = names_of_members(&|member| member.left_within(&months));
 
     let specifications = sources.specifications(period.last)?;
-    let organisations = Organisations::at(index, &sources, &after, period.last)?;
+    let organisations = Organisations::at_end_of(index, &sources, &after, period.last)?;
     let comparison = Comparison {
         sources,
         before,
@@ -73,8 +73,9 @@ pub fn report(
     report.compared = comparison.compared() as u64;
     report.sections = comparison.sections(index)?;
     let say = Localiser(language);
-    let lacking = index.gap_message(&gaps)?.map(|message| say.of(message.swedish, message.english));
-    report.notes.extend(lacking);
+    let gap_note =
+        index.gap_message(&gaps)?.map(|message| say.of(message.swedish, message.english));
+    report.notes.extend(gap_note);
     if !is_indexed {
         report.notes.push(say.of(
             "De senaste ändringarna är inte räknade än.",
@@ -84,7 +85,8 @@ pub fn report(
     report.notes.extend(comparison.notes());
 
     let caveats = [opening::absences(&comparison), opening::revisions(&comparison)].concat();
-    report.summary = [opening::events(index, &comparison, &report)?, caveats.clone()].concat();
+    report.summary =
+        [opening::events_of_period(index, &comparison, &report)?, caveats.clone()].concat();
     report.notes.extend(caveats);
     report.notes.extend(opening::earlier_revisions(&comparison));
     report.maturity = maturity::evidence(&report.sections, language);
@@ -124,8 +126,8 @@ pub fn by_member(
         return Ok(None);
     };
     let sources = Sources::read(index, None, period)?;
-    let before = sources.at(period.first.before(1)).totals;
-    let after = sources.at(period.last).totals;
+    let before = sources.snapshot_at(period.first.before(1)).totals;
+    let after = sources.snapshot_at(period.last).totals;
     let value = |totals: &Option<Totals>| Some(u64::from(totals.as_ref()?.get(figure)?));
 
     let mut section = ReportSection::default();
@@ -178,7 +180,7 @@ fn row(name: &str, label: &str, value: Option<u64>) -> ReportFigure {
 impl Comparison<'_> {
     /// Returns the members that are known at both ends. A new member began with nothing, and one
     /// that has left ends with nothing.
-    fn pairs(&self) -> impl Iterator<Item = (&Member, &Totals, &Totals)> {
+    fn comparable_members(&self) -> impl Iterator<Item = (&Member, &Totals, &Totals)> {
         let members = self.sources.members.iter().zip(&self.before.totals).zip(&self.after.totals);
         members.filter_map(|((member, before), after)| {
             let was_member = member.belonged_in(self.period.first.before(1));
@@ -190,12 +192,14 @@ impl Comparison<'_> {
     }
 
     fn compared(&self) -> usize {
-        self.pairs().filter(|(member, ..)| member.belonged_in(self.period.last)).count()
+        self.comparable_members()
+            .filter(|(member, ..)| member.belonged_in(self.period.last))
+            .count()
     }
 
     /// Returns a row with the sum of `value` over all members, and its change. The row links to
     /// `page` only if its figures are the current ones.
-    fn count(
+    fn sum_row(
         &self,
         name: &str,
         label: &str,
@@ -203,24 +207,28 @@ impl Comparison<'_> {
         value: impl Fn(&Totals) -> Option<u32>,
     ) -> ReportFigure {
         let mut row = row(name, label, sum(&self.after.totals, &value));
-        let changes = self
-            .pairs()
-            .map(|(_, before, after)| Some(i64::from(value(after)?) - i64::from(value(before)?)));
+        // The change is unknown if that of any member is.
+        let member_change =
+            |before, after| Some(i64::from(value(after)?) - i64::from(value(before)?));
+        let changes =
+            self.comparable_members().map(|(_, before, after)| member_change(before, after));
         row.change = changes.reduce(|sum, change| Some(sum? + change?)).flatten();
         row.page = (self.after.overview.basis == "current").then_some(page);
         row
     }
 
     /// Counts the members for which a condition holds.
-    fn share(
+    fn member_share_row(
         &self,
         name: &str,
         label: &str,
         page: String,
         holds: impl Fn(&Totals) -> Option<bool>,
     ) -> ReportFigure {
-        let mut row = self.count(name, label, page, |totals| holds(totals).map(u32::from));
-        row.of = row.value.and(Some(self.after.overview.counted));
+        let mut row = self.sum_row(name, label, page, |totals| holds(totals).map(u32::from));
+        if row.value.is_some() {
+            row.of = Some(self.after.overview.counted);
+        }
         row
     }
 
@@ -230,11 +238,12 @@ impl Comparison<'_> {
         let rows = wanted.map(|(figure, name)| {
             let page = format!("/report/{name}{filter}");
             let mut row =
-                self.count(name, figure.label(self.language), page, |totals| totals.get(figure));
-            row.of = row
-                .value
-                .and(figure.whole())
-                .and_then(|whole| sum(&self.after.totals, |totals| totals.get(whole)));
+                self.sum_row(name, figure.label(self.language), page, |totals| totals.get(figure));
+            if row.value.is_some()
+                && let Some(whole) = figure.whole()
+            {
+                row.of = sum(&self.after.totals, |totals| totals.get(whole));
+            }
             row.is_secondary = figure.is_secondary();
 
             // The entries of a finished period are gone, but each member's count is known.
@@ -252,9 +261,10 @@ impl Comparison<'_> {
             let KeptSpecification { id, title, author, .. } = specification;
             let label = format!("{title} ({author})");
             let page = format!("/specification/{id}/coverage");
+            // Following any of the specification's ids counts.
             let follows =
                 |totals: &Totals| specification.ids().map(|id| totals.follows(id)).max()?;
-            rows.push(self.share(&id.to_string(), &label, page, follows));
+            rows.push(self.member_share_row(&id.to_string(), &label, page, follows));
         }
         rows.sort_by_key(|row| Reverse(row.value));
         rows
@@ -321,7 +331,7 @@ impl Comparison<'_> {
         let say = Localiser(self.language);
         let count = self.after.overview.members;
         let label = say.of("Medlemmar som delar data", "Members that share data");
-        let sharing = self.share("sharing", &label, "/agencies".to_owned(), |totals| {
+        let sharing = self.member_share_row("sharing", &label, "/agencies".to_owned(), |totals| {
             Some(totals.get(Figure::Datasets)? > 0)
         });
         let mut all = row("members", &say.of("Medlemmar", "Members"), Some(count));
@@ -365,16 +375,19 @@ impl Comparison<'_> {
 
     /// Returns the members that have gained the most open, machine-readable datasets.
     fn improved(&self) -> Vec<ReportFigure> {
-        let gains = self.pairs().filter_map(|(member, before, after)| {
-            let count = after.get(Figure::Reusable)?;
-            let gain = count.checked_sub(before.get(Figure::Reusable)?).filter(|gain| *gain > 0)?;
+        let mut rows = Vec::new();
+        for (member, before, after) in self.comparable_members() {
+            let Some(count) = after.get(Figure::Reusable) else { continue };
+            let Some(count_before) = before.get(Figure::Reusable) else { continue };
+            if count <= count_before {
+                continue;
+            }
             let mut row = row(&member.id.to_string(), &member.name, Some(count.into()));
-            row.change = Some(gain.into());
+            row.change = Some((count - count_before).into());
             row.of = after.get(Figure::Datasets).map(u64::from);
             row.page = Some(format!("/report?period={}&agency={}", self.period.name(), member.id));
-            Some(row)
-        });
-        let mut rows: Vec<_> = gains.collect();
+            rows.push(row);
+        }
         rows.sort_by_key(|row| Reverse(row.change));
         rows.truncate(IMPROVED_MAX);
         rows
@@ -423,7 +436,10 @@ impl Comparison<'_> {
                 ),
             );
         }
-        if let Some(Member { name, .. }) = self.agency.and(self.sources.members.first()) {
+        // A member's part has that member as its only source.
+        if self.agency.is_some()
+            && let Some(Member { name, .. }) = self.sources.members.first()
+        {
             notes.insert(
                 0,
                 say.of(

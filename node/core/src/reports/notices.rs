@@ -48,11 +48,11 @@ impl HealthReporter<'_> {
 
         let open = report.motions.iter().filter(|motion| motion.progress == MotionProgress::Open);
         let motions = open.map(|motion| {
-            let what = motion_name(motion.kind).text(language);
+            let action = motion_name(motion.kind).text(language);
             Notice {
                 id: format!("motion-{}", motion.id),
                 kind: "motion",
-                title: format!("{}: {what} {}", TO_VOTE_ON.text(language), motion.name),
+                title: format!("{}: {action} {}", TO_VOTE_ON.text(language), motion.name),
                 text: motion.reason.clone(),
                 since: motion.issued_at,
                 data: to_json(motion),

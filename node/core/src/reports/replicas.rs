@@ -184,11 +184,12 @@ impl<'a> ReplicaReporter<'a> {
         let mut list = ReplicaCopyList::default();
         list.total = page.total;
         list.next = page.next;
-        list.copies = page.items.iter().map(|copy| self.copy(copy)).collect::<Result<_, _>>()?;
+        list.copies =
+            page.items.iter().map(|copy| self.describe_copy(copy)).collect::<Result<_, _>>()?;
         Ok(list)
     }
 
-    fn copy(&mut self, held: &HeldCopy) -> Result<ReplicaCopy, IndexError> {
+    fn describe_copy(&mut self, held: &HeldCopy) -> Result<ReplicaCopy, IndexError> {
         let mut copy =
             ReplicaCopy::new(held.key.agency, held.key.file, held.bytes, held.role.word());
         copy.agency_name = self.names.agency(&held.key.agency)?;
@@ -228,11 +229,11 @@ impl<'a> ReplicaReporter<'a> {
         list.target = count(REPLICAS_TARGET);
         list.total = page.total;
         list.next = page.next;
-        for own in page.items {
-            let mut file = FileReplicas::new(own.dataset, own.key.file, own.bytes);
-            file.title = self.names.title(own.dataset)?;
-            (file.name, file.is_newest) = self.names.file(own.dataset, &own.key)?;
-            self.add_status(&mut file, &own.status)?;
+        for own_file in page.items {
+            let mut file = FileReplicas::new(own_file.dataset, own_file.key.file, own_file.bytes);
+            file.title = self.names.title(own_file.dataset)?;
+            (file.name, file.is_newest) = self.names.file(own_file.dataset, &own_file.key)?;
+            self.add_status(&mut file, &own_file.status)?;
             list.files.push(file);
         }
         Ok(list)
@@ -247,8 +248,9 @@ impl<'a> ReplicaReporter<'a> {
         let mut removals = self.replicas.removals();
         let agency = self.index.own();
         removals.retain(|removal| {
-            filter.dataset.is_none_or(|dataset| removal.dataset == dataset)
-                && (removal.is_unconfirmed() || !filter.is_unconfirmed)
+            let is_of_dataset = filter.dataset.is_none_or(|dataset| removal.dataset == dataset);
+            let is_wanted_state = removal.is_unconfirmed() || !filter.is_unconfirmed;
+            is_of_dataset && is_wanted_state
         });
 
         let page = request.page(removals, |removal| {
@@ -263,45 +265,47 @@ impl<'a> ReplicaReporter<'a> {
         let removals: Vec<Removal> =
             page.items.iter().filter_map(|item| self.replicas.removal(&item.file)).collect();
 
-        let signed = self.index.reader().removals();
-        let set = signed.of(&agency);
-        let former =
-            set.as_ref().map_or_default(|set| FormerHolder::all(signed.data_folder(), set));
+        let all_signed = self.index.reader().removals();
+        let own_signed = all_signed.of(&agency);
+        let former_federations = own_signed
+            .as_ref()
+            .map_or_default(|own_signed| FormerHolder::all(all_signed.data_folder(), own_signed));
         list.removals = removals
             .iter()
-            .map(|removal| self.removal(removal, &former))
+            .map(|removal| self.describe_removal(removal, &former_federations))
             .collect::<Result<_, _>>()?;
         Ok(list)
     }
 
-    fn removal(
+    fn describe_removal(
         &mut self,
         removal: &Removal,
         former: &[FormerHolder<'_>],
     ) -> Result<FileRemoval, IndexError> {
-        let mut listed =
+        let mut described =
             FileRemoval::new(removal.dataset, removal.file, removal.bytes, removal.removed_at);
-        listed.title = self.names.title(removal.dataset)?;
-        listed.name.clone_from(&removal.name);
+        described.title = self.names.title(removal.dataset)?;
+        described.name.clone_from(&removal.name);
         let removals = self.index.reader().removals();
-        listed.is_erasure_pending = removals.urgency_of(&self.index.own(), &removal.file).is_some();
+        described.is_erasure_pending =
+            removals.urgency_of(&self.index.own(), &removal.file).is_some();
         let views =
             former.iter().filter_map(|former| former.view(&[removal.dataset], &[removal.file]));
-        listed.former_federations.extend(views);
+        described.former_federations.extend(views);
 
-        let mut party = |agency: &AgencyId, at: Option<Timestamp>| {
-            self.names.agency(agency).map(|name| RemovalParty::new(*agency, name, at))
+        let mut party = |agency: &AgencyId, confirmed_at: Option<Timestamp>| {
+            self.names.agency(agency).map(|name| RemovalParty::new(*agency, name, confirmed_at))
         };
-        for (agency, at) in &removal.confirmed {
-            listed.confirmed.push(party(agency, Some(*at))?);
+        for (agency, confirmed_at) in &removal.confirmed {
+            described.confirmed.push(party(agency, Some(*confirmed_at))?);
         }
         for agency in &removal.kept {
-            listed.kept.push(party(agency, None)?);
+            described.kept.push(party(agency, None)?);
         }
         for agency in &removal.waiting {
-            listed.waiting.push(party(agency, None)?);
+            described.waiting.push(party(agency, None)?);
         }
-        Ok(listed)
+        Ok(described)
     }
 }
 

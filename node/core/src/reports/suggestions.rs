@@ -29,6 +29,9 @@ mod messages;
 /// The most suggestions of one kind that come from one member's records.
 const PER_MEMBER_MAX: usize = 10;
 
+/// The weight of a suggestion that counts as much as any other of its kind.
+const EQUAL_WEIGHT: usize = 1;
+
 /// Something that the agency could do.
 #[derive(Debug, Clone)]
 #[non_exhaustive]
@@ -101,41 +104,8 @@ impl HealthReporter<'_> {
         problems: &[NodeProblem],
         language: Language,
     ) -> Result<Vec<Suggestion>, IndexError> {
-        let found = self.index.opportunities()?;
         let say = Localiser(language);
-        let own = if found.has_datasets {
-            [unread_links(self.index, say)?, self.correction(say)?, self.delivery(say)]
-                .into_iter()
-                .flatten()
-                .collect()
-        } else {
-            first_datasets(say)
-        };
-        let campaigns = campaigns(&self.index.campaigns_for_own()?, &found, say);
-        // A specification that a campaign already suggests is not suggested a second time.
-        let covered: Vec<_> = campaigns.iter().map(|campaign| campaign.action).collect();
-        let is_free =
-            |candidate: &Unfollowed| !covered.contains(&Action::Follow(candidate.specification.id));
-
-        let kinds = [
-            missing_address(self.index, say)?.into_iter().collect(),
-            repairs(problems, links::KIND, &say.of("Laga en länk", "Repair a link")),
-            requests(
-                &found.addressed,
-                &say.of("Det är ställt till er.", "It is addressed to you."),
-                say,
-            ),
-            campaigns,
-            specifications(&found, |candidate| candidate.peers > 0 && is_free(candidate), say),
-            repairs(problems, overdue::KIND, &say.of("Uppdatera en datamängd", "Update a dataset")),
-            own,
-            requests(
-                &found.in_themes,
-                &say.of("Ni har data inom samma ämne.", "You have data in its theme."),
-                say,
-            ),
-            specifications(&found, |candidate| candidate.peers == 0 && is_free(candidate), say),
-        ];
+        let advice = self.advice_by_kind(problems, say)?;
         let dismissed = dismissed::read(self.folder).unwrap_or_else(|error| {
             tracing::warn!(%error, "cannot read the dismissed suggestions");
             Vec::new()
@@ -147,9 +117,53 @@ impl HealthReporter<'_> {
             messages::questions(self.index, say)?,
         ];
         let mut all = interleave(messages, &dismissed);
-        all.extend(interleave(kinds.into(), &dismissed));
+        all.extend(interleave(advice, &dismissed));
         all.sort_by_key(|suggestion| suggestion.is_dismissed);
         Ok(all)
+    }
+
+    /// Returns Dela's own advice in one list for each kind, the most useful kind first.
+    fn advice_by_kind(
+        &self,
+        problems: &[NodeProblem],
+        say: Localiser,
+    ) -> Result<Vec<Vec<Suggestion>>, IndexError> {
+        let opportunities = self.index.opportunities()?;
+        let about_own_catalogue = if opportunities.has_datasets {
+            let steps = [
+                unread_links(self.index, say)?,
+                self.best_correction(say)?,
+                self.portal_delivery(say),
+            ];
+            steps.into_iter().flatten().collect()
+        } else {
+            first_datasets(say)
+        };
+
+        let campaigns = campaigns(&self.index.campaigns_for_own()?, &opportunities, say);
+        // A specification that a campaign already suggests is not suggested a second time.
+        let campaign_actions: Vec<_> = campaigns.iter().map(|campaign| campaign.action).collect();
+        let has_campaign = |candidate: &Unfollowed| {
+            campaign_actions.contains(&Action::Follow(candidate.specification.id))
+        };
+        let is_followed_by_peers =
+            |candidate: &Unfollowed| candidate.peers > 0 && !has_campaign(candidate);
+        let is_unused_by_peers =
+            |candidate: &Unfollowed| candidate.peers == 0 && !has_campaign(candidate);
+
+        let addressed = say.of("Det är ställt till er.", "It is addressed to you.");
+        let in_theme = say.of("Ni har data inom samma ämne.", "You have data in its theme.");
+        Ok(vec![
+            missing_address(self.index, say)?.into_iter().collect(),
+            repairs(problems, links::KIND, &say.of("Laga en länk", "Repair a link")),
+            requests(&opportunities.addressed, &addressed, say),
+            campaigns,
+            specifications(&opportunities, is_followed_by_peers, say),
+            repairs(problems, overdue::KIND, &say.of("Uppdatera en datamängd", "Update a dataset")),
+            about_own_catalogue,
+            requests(&opportunities.in_themes, &in_theme, say),
+            specifications(&opportunities, is_unused_by_peers, say),
+        ])
     }
 
     /// Returns the datasets that miss a quality indicator, and that staff can edit here.
@@ -160,16 +174,16 @@ impl HealthReporter<'_> {
     }
 
     /// Returns the field of the form that adds most to the quality score, if it adds a whole point.
-    fn correction(&self, say: Localiser) -> Result<Option<Suggestion>, IndexError> {
+    fn best_correction(&self, say: Localiser) -> Result<Option<Suggestion>, IndexError> {
         let mut shares = self.index.quality(Some(&self.index.own()), say.0)?.indicators;
         shares.retain(|share| {
             // Another format or address needs another file, which no field gives.
             let field = plain::Field::of(&share.name);
-            let is_typed =
+            let can_be_typed =
                 !matches!(field, None | Some(plain::Field::Format | plain::Field::DownloadUrl));
-            is_typed && share.checked && share.gain() >= 1.0
+            can_be_typed && share.checked && share.gain() >= 1.0
         });
-        shares.sort_by(|one, other| other.gain().total_cmp(&one.gain()));
+        shares.sort_by(|first, second| second.gain().total_cmp(&first.gain()));
 
         let indicators = shares
             .iter()
@@ -199,8 +213,10 @@ impl HealthReporter<'_> {
 
     /// Suggests delivery to the national portal, unless the agency's details already have a
     /// licence.
-    fn delivery(&self, say: Localiser) -> Option<Suggestion> {
-        self.details?.current().get(Field::Licence).is_none().then(|| {
+    fn portal_delivery(&self, say: Localiser) -> Option<Suggestion> {
+        // The licence records the choice, also that of not delivering.
+        let has_chosen = self.details?.current().get(Field::Licence).is_some();
+        (!has_chosen).then(|| {
             Suggestion::new(
                 "national-portal".to_owned(),
                 Action::Deliver,
@@ -234,21 +250,26 @@ fn interleave(kinds: Vec<Vec<Suggestion>>, dismissed: &[String]) -> Vec<Suggesti
     }
     ranked.sort_by_key(rank);
 
-    let mut next_turns = BTreeMap::new();
-    for (turn, suggestion) in &mut ranked {
-        let Some(member) = suggestion.member else { continue };
-        let next_turn = next_turns.entry(member).or_insert(0);
-        *turn = (*turn).max(*next_turn);
-        // The member's next one then comes after the other suggestions of the following turn.
-        *next_turn = *turn + 2;
-    }
+    spread_members(&mut ranked);
     ranked.sort_by_key(rank);
     ranked.into_iter().map(|(_, suggestion)| suggestion).collect()
 }
 
+/// Delays the turns of suggestions that would follow closely on one from the same member.
+fn spread_members(ranked: &mut [(usize, Suggestion)]) {
+    let mut earliest_turns = BTreeMap::new();
+    for (turn, suggestion) in ranked {
+        let Some(member) = suggestion.member else { continue };
+        let earliest_turn = earliest_turns.entry(member).or_insert(0);
+        *turn = (*turn).max(*earliest_turn);
+        // The member's next one then comes after the other suggestions of the following turn.
+        *earliest_turn = *turn + 2;
+    }
+}
+
 /// Orders suggestions by weight. The weight of a member's second suggestion is divided by two, that
 /// of its third by three, and so on.
-fn shared_fairly(weighted: impl Iterator<Item = (AgencyId, usize, Suggestion)>) -> Vec<Suggestion> {
+fn order_fairly(weighted: impl Iterator<Item = (AgencyId, usize, Suggestion)>) -> Vec<Suggestion> {
     let mut weighted: Vec<_> = weighted.collect();
     weighted.sort_by_key(|(_, weight, _)| Reverse(*weight));
     let mut counts = BTreeMap::new();
@@ -257,7 +278,9 @@ fn shared_fairly(weighted: impl Iterator<Item = (AgencyId, usize, Suggestion)>) 
         let count = counts.entry(member).or_insert(0);
         *count += 1;
         if *count <= PER_MEMBER_MAX {
-            let rank = (Reverse(weight * 1_000 / *count), *count);
+            // A member's second suggestion has half its weight, its third a third, and so on.
+            let weight_in_thousandths = weight * 1_000 / *count;
+            let rank = (Reverse(weight_in_thousandths), *count);
             ranked.push((rank, Suggestion { member: Some(member), ..suggestion }));
         }
     }
@@ -266,14 +289,19 @@ fn shared_fairly(weighted: impl Iterator<Item = (AgencyId, usize, Suggestion)>) 
 }
 
 /// Suggests the campaign with the first deadline for each specification.
-fn campaigns(all: &[CampaignSummary], found: &Opportunities, say: Localiser) -> Vec<Suggestion> {
-    let mut open: BTreeMap<_, _> = found
+fn campaigns(
+    campaigns: &[CampaignSummary],
+    opportunities: &Opportunities,
+    say: Localiser,
+) -> Vec<Suggestion> {
+    let mut unsuggested: BTreeMap<_, _> = opportunities
         .specifications
         .iter()
         .map(|candidate| (candidate.specification.id.to_string(), candidate))
         .collect();
-    shared_fairly(all.iter().filter_map(|campaign| {
-        let Unfollowed { specification, members, .. } = open.remove(&campaign.specification)?;
+    order_fairly(campaigns.iter().filter_map(|campaign| {
+        let Unfollowed { specification, members, .. } =
+            unsuggested.remove(&campaign.specification)?;
         let title = quoted(&specification.title);
         let author = quoted(&campaign.agency_name);
         let deadline = &campaign.deadline;
@@ -300,53 +328,57 @@ fn campaigns(all: &[CampaignSummary], found: &Opportunities, say: Localiser) -> 
 }
 
 fn specifications(
-    found: &Opportunities,
+    opportunities: &Opportunities,
     is_wanted: impl Fn(&Unfollowed) -> bool,
     say: Localiser,
 ) -> Vec<Suggestion> {
-    let is_municipal = found.group == Some(PeerGroup::Municipalities);
-    shared_fairly(found.specifications.iter().filter(|candidate| is_wanted(candidate)).map(
-        |candidate| {
-            let count = if candidate.peers > 0 { candidate.peers } else { candidate.members };
-            let who = match (candidate.peers, count) {
-                (0, 0) => words("Ingen annan medlem delar", "No other member shares"),
-                (0, 1) => words("En annan medlem delar", "One other member shares"),
-                (0, _) => words("andra medlemmar delar", "other members share"),
-                (1, _) if is_municipal => {
-                    words("En annan kommun delar", "One other municipality shares")
-                }
-                (1, _) => {
-                    words("En organisation av er typ delar", "One agency of your type shares")
-                }
-                _ if is_municipal => words("kommuner delar", "municipalities share"),
-                _ => words("organisationer av er typ delar", "agencies of your type share"),
-            };
-            let who = if count > 1 {
-                format!("{count} {}", who.text(say.0))
-            } else {
-                who.text(say.0).to_owned()
-            };
+    let is_municipal = opportunities.group == Some(PeerGroup::Municipalities);
+    let candidates = opportunities.specifications.iter().filter(|candidate| is_wanted(candidate));
+    order_fairly(candidates.map(|candidate| {
+        let who = who_shares(candidate, is_municipal, say);
+        let specification = &candidate.specification;
+        let id = specification.id;
+        let title = quoted(&specification.title);
+        let author = quoted(&specification.agency_name);
+        let reason = say.of(
+            format!("{who} data enligt den här specifikationen från {author}."),
+            format!("{who} data that follow this specification by {author}."),
+        );
+        let title = say.of(format!("Publicera ”{title}”"), format!("Publish “{title}”"));
 
-            let specification = &candidate.specification;
-            let id = specification.id;
-            let title = quoted(&specification.title);
-            let author = quoted(&specification.agency_name);
-            let reason = say.of(
-                format!("{who} data enligt den här specifikationen från {author}."),
-                format!("{who} data that follow this specification by {author}."),
-            );
-            let title = say.of(format!("Publicera ”{title}”"), format!("Publish “{title}”"));
-            (
-                specification.agency,
-                count,
-                Suggestion::new(format!("specification-{id}"), Action::Follow(id), title, reason),
-            )
-        },
-    ))
+        let suggestion =
+            Suggestion::new(format!("specification-{id}"), Action::Follow(id), title, reason);
+        (specification.agency, follower_count(candidate), suggestion)
+    }))
+}
+
+/// Counts the peers that follow a specification, or all such members if no peer does.
+const fn follower_count(candidate: &Unfollowed) -> usize {
+    if candidate.peers > 0 { candidate.peers } else { candidate.members }
+}
+
+/// Begins a sentence about those who follow a specification, as in "3 municipalities share".
+fn who_shares(candidate: &Unfollowed, is_municipal: bool, say: Localiser) -> String {
+    let count = follower_count(candidate);
+    let has_peers = candidate.peers > 0;
+    let phrase = match count {
+        0 => words("Ingen annan medlem delar", "No other member shares"),
+        1 if !has_peers => words("En annan medlem delar", "One other member shares"),
+        1 if is_municipal => words("En annan kommun delar", "One other municipality shares"),
+        1 => words("En organisation av er typ delar", "One agency of your type shares"),
+        _ if !has_peers => words("andra medlemmar delar", "other members share"),
+        _ if is_municipal => words("kommuner delar", "municipalities share"),
+        _ => words("organisationer av er typ delar", "agencies of your type share"),
+    };
+    if count > 1 {
+        format!("{count} {}", phrase.text(say.0))
+    } else {
+        phrase.text(say.0).to_owned()
+    }
 }
 
 fn requests(notes: &[NoteSummary], relevance: &str, say: Localiser) -> Vec<Suggestion> {
-    shared_fairly(notes.iter().map(|request| {
+    order_fairly(notes.iter().map(|request| {
         let title = Text::in_languages(&request.note.title, &say.0.preferred())
             .map_or_else(|| request.id.short(), quoted);
         let signer = quoted(&request.agency_name);
@@ -358,7 +390,11 @@ fn requests(notes: &[NoteSummary], relevance: &str, say: Localiser) -> Vec<Sugge
         let title = say.of(format!("Svara på ”{title}”"), format!("Answer “{title}”"));
 
         let id = format!("request-{}", request.id);
-        (request.agency, 1, Suggestion::new(id, Action::Answer(request.id), title, reason))
+        (
+            request.agency,
+            EQUAL_WEIGHT,
+            Suggestion::new(id, Action::Answer(request.id), title, reason),
+        )
     }))
 }
 
@@ -386,10 +422,9 @@ fn unread_links(index: &Index, say: Localiser) -> Result<Option<Suggestion>, Ind
     }
     for record in index.own_datasets()?.take(EXAMINED_MAX) {
         let Ok(Some(description)) = record?.description() else { continue };
-        if links_of(&Resource::of(&description))
-            .iter()
-            .any(|link| link.leads_to != LeadsTo::Service)
-        {
+        let resource = Resource::of(&description);
+        let links = links_of(&resource);
+        if links.iter().any(|link| link.leads_to != LeadsTo::Service) {
             return Ok(Some(Suggestion::new(
                 "read-links".to_owned(),
                 Action::ReadLinks,

@@ -42,6 +42,21 @@ impl Period {
         }
     }
 
+    /// Returns the first days of the newest periods from `first` to `last`, oldest first.
+    fn begins_between(self, first: Day, last: Day) -> Vec<Day> {
+        let mut begins = Vec::new();
+        let mut begin = self.begin(last);
+        for _ in 0..ROWS_MAX {
+            begins.push(begin);
+            if begin <= first {
+                break;
+            }
+            begin = self.before(begin);
+        }
+        begins.reverse();
+        begins
+    }
+
     /// Returns the first day of the previous period.
     fn before(self, begin: Day) -> Day {
         match self {
@@ -87,19 +102,11 @@ impl Trend {
         let today = today.max(*last);
         let period = Period::from_days(today.number().saturating_sub(first.number()));
 
-        let mut begins = Vec::new();
-        let mut begin = period.begin(today);
-        for _ in 0..ROWS_MAX {
-            begins.push(begin);
-            if begin <= *first {
-                break;
-            }
-            begin = period.before(begin);
-        }
-        begins.reverse();
-
+        let begins = period.begins_between(*first, today);
+        // Each row ends where the next begins, and the last is open.
         let ends = begins.iter().skip(1).copied().map(Some).chain([None]);
-        let rows = begins.iter().zip(ends).filter_map(|(begin, end)| row(&days, *begin, end));
+        let rows =
+            begins.iter().zip(ends).filter_map(|(begin, end)| row_of_period(&days, *begin, end));
         Self { period, rows: rows.collect() }
     }
 
@@ -119,15 +126,16 @@ impl Trend {
 }
 
 /// Returns the row from `begin` up to but excluding `end`, or `None` if the history starts later.
-fn row(days: &[(Day, &HistoryPoint)], begin: Day, end: Option<Day>) -> Option<Row> {
+fn row_of_period(days: &[(Day, &HistoryPoint)], begin: Day, end: Option<Day>) -> Option<Row> {
     let is_before_end = |day: Day| end.is_none_or(|end| day < end);
     let (_, state) = days.iter().rev().find(|(day, _)| is_before_end(*day))?;
-    let within = || days.iter().filter(|(day, _)| *day >= begin && is_before_end(*day));
+    let points_in_period = || days.iter().filter(|(day, _)| *day >= begin && is_before_end(*day));
     let sum = |count: fn(&HistoryPoint) -> Option<u64>| {
-        let sum = within().filter_map(|(_, point)| count(point)).sum();
+        let sum = points_in_period().filter_map(|(_, point)| count(point)).sum();
         // A period without a line had no change, provided that changes were being counted.
-        let counted = within().next().is_none() && state.records.is_some();
-        let is_known = counted || within().any(|(_, point)| count(point).is_some());
+        let is_known_unchanged = points_in_period().next().is_none() && state.records.is_some();
+        let is_known =
+            is_known_unchanged || points_in_period().any(|(_, point)| count(point).is_some());
         is_known.then_some(sum)
     };
     Some(Row {

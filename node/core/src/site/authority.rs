@@ -6,7 +6,7 @@ use dela_catalogue::calendar::Day;
 use dela_catalogue::language::Language;
 use serde::{Deserialize, Serialize};
 
-use super::{SETTING_CHARS_MAX, is_page};
+use super::{SETTING_CHARS_MAX, is_web_url};
 
 /// The `accessibility` settings.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -46,27 +46,31 @@ impl Default for Authority {
 impl Authority {
     /// Validates the settings. The error names the setting and the remedy.
     pub fn read(settings: &AccessibilitySettings) -> Result<Self, String> {
-        let swedish = line("authority", settings.authority.as_deref())?;
-        let english = line("authority_en", settings.authority_en.as_deref())?;
-        let complaints = line("complaints", settings.complaints.as_deref())?;
+        let swedish = trimmed_setting("authority", settings.authority.as_deref())?;
+        let english = trimmed_setting("authority_en", settings.authority_en.as_deref())?;
+        let complaints = trimmed_setting("complaints", settings.complaints.as_deref())?;
 
         let mut authority = Self::default();
         if let Some(name) = swedish {
             if complaints.is_none() {
-                return Err(missing("authority", "complaints", "the URL for complaints"));
+                return Err(lacks_other_setting(
+                    "authority",
+                    "complaints",
+                    "the URL for complaints",
+                ));
             }
             name.clone_into(&mut authority.swedish);
             english.unwrap_or(name).clone_into(&mut authority.english);
         } else if english.is_some() {
-            return Err(missing("authority_en", "authority", "the Swedish name"));
+            return Err(lacks_other_setting("authority_en", "authority", "the Swedish name"));
         }
         if let Some(url) = complaints {
-            if !is_page(url) {
+            if !is_web_url(url) {
                 return Err(invalid("complaints", url, "a URL that begins with https://"));
             }
             url.clone_into(&mut authority.complaints);
         }
-        if let Some(text) = line("updated", settings.updated.as_deref())? {
+        if let Some(text) = trimmed_setting("updated", settings.updated.as_deref())? {
             let invalid = || invalid("updated", text, "a date like 2026-11-30");
             authority.updated = Some(Day::parse(text).ok_or_else(invalid)?);
         }
@@ -93,7 +97,7 @@ impl Authority {
 }
 
 /// Trims a setting and checks its length. A blank setting counts as unset.
-fn line<'a>(setting: &str, text: Option<&'a str>) -> Result<Option<&'a str>, String> {
+fn trimmed_setting<'a>(setting: &str, text: Option<&'a str>) -> Result<Option<&'a str>, String> {
     let text = text.map(str::trim).filter(|text| !text.is_empty());
     if text.is_some_and(|text| text.chars().count() > SETTING_CHARS_MAX) {
         return Err(format!(
@@ -103,7 +107,7 @@ fn line<'a>(setting: &str, text: Option<&'a str>) -> Result<Option<&'a str>, Str
     Ok(text)
 }
 
-fn missing(setting: &str, needed: &str, meaning: &str) -> String {
+fn lacks_other_setting(setting: &str, needed: &str, meaning: &str) -> String {
     format!("`accessibility.{setting}` needs `accessibility.{needed}`: {meaning} of that authority")
 }
 

@@ -20,8 +20,8 @@ use serde::{Deserialize, Serialize};
 
 use super::national::{CC0, NO_PORTAL};
 use super::{
-    Accent, Colour, LOGO_BYTES_MAX, Logo, SETTING_CHARS_MAX, image_media_type, is_email, is_page,
-    read_logo, tiles,
+    Accent, Colour, LOGO_BYTES_MAX, Logo, SETTING_CHARS_MAX, image_media_type, is_email,
+    is_web_url, read_logo, tiles,
 };
 use crate::membership::CardTexts;
 
@@ -132,8 +132,10 @@ impl Field {
             Self::Tiles if tiles::is_openstreetmap(&text) => Some(tiles::OPENSTREETMAP.to_owned()),
             Self::Tiles => Some(text).filter(|text| tiles::origin(text).is_some()),
         };
-        let value =
-            value.filter(|value| !value.contains(char::is_control)).ok_or(Fault::Invalid)?;
+        let Some(value) = value else { return Err(Fault::Invalid) };
+        if value.contains(char::is_control) {
+            return Err(Fault::Invalid);
+        }
         if value.chars().count() > SETTING_CHARS_MAX || value.len() > CARD_TEXT_BYTES_MAX {
             return Err(Fault::TooLong);
         }
@@ -216,7 +218,9 @@ impl Details {
     /// assigned by type, or else from the name.
     pub fn implied_kind(&self) -> Option<&'static str> {
         let name = self.get(Field::Name).unwrap_or_default().to_lowercase();
-        match self.get(Field::OrganisationNumber).and_then(|number| number.get(..6)) {
+        // The first six digits of an organisation number are its series, which is assigned by type.
+        let series = self.get(Field::OrganisationNumber).and_then(|number| number.get(..6));
+        match series {
             Some("212000") => Some("LocalAuthority"),
             Some("232100") => Some("RegionalAuthority"),
             Some("202100") => Some("NationalAuthority"),
@@ -291,11 +295,11 @@ fn email(text: &str) -> Option<String> {
 
 /// Reads a URL, with or without its scheme.
 fn contact_page(text: String) -> Option<String> {
-    if is_page(&text) {
+    if is_web_url(&text) {
         return Some(text);
     }
     let url = format!("https://{text}");
-    (is_domain(text.split('/').next()?) && is_page(&url)).then_some(url)
+    (is_domain(text.split('/').next()?) && is_web_url(&url)).then_some(url)
 }
 
 /// Reads a domain, also from the URL of a page on it.

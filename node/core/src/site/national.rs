@@ -25,15 +25,17 @@ const PATH: &str = "/datasets/dcat";
 /// address of a hub is known only if peers reach it through its web server.
 pub fn urls_at_hubs(index: &Index) -> Option<Vec<String>> {
     let path = path_at_hub(&index.own());
-    let hubs =
-        index.member_nodes().into_iter().filter(|(.., view)| view.is_proven && !view.is_down);
-    let origins = hubs.filter_map(|(.., view)| dela_p2p::web_origin(&view.address?));
+    let views = index.member_nodes().into_iter().map(|(.., view)| view);
+    let hubs = views.filter(|view| view.is_proven && !view.is_down);
+    let origins = hubs.filter_map(|hub| dela_p2p::web_origin(&hub.address?));
     let mut urls: Vec<String> = origins.map(|origin| format!("{origin}{path}")).collect();
     urls.sort();
     if urls.is_empty() {
+        // A placeholder, since no hub's web address is known.
         urls.push(format!("https://HUB{path}"));
     }
-    (index.topology().is_hub == Some(false)).then_some(urls)
+    let is_leaf = index.topology().is_hub == Some(false);
+    is_leaf.then_some(urls)
 }
 
 fn path_at_hub(agency: &AgencyId) -> String {
@@ -72,10 +74,10 @@ pub fn entries(
 ) -> Result<(Vec<Description>, Vec<Vec<DataFile>>), IndexError> {
     let secondary = index.secondary_iris(agency)?;
     let renaming = index.renaming(agency)?;
-    let has_files = is_served(index, agency);
+    let are_files_served = is_served(index, agency);
     let with_files = |description: Description| {
         let files = index.public_files(agency, &EntityId::of(agency, description.iri()))?;
-        Ok((renaming.apply(description), if has_files { files } else { Vec::new() }))
+        Ok((renaming.apply(description), if are_files_served { files } else { Vec::new() }))
     };
 
     let descriptions = index.descriptions(agency)?.into_iter();

@@ -34,11 +34,10 @@ pub fn statement(agency: &AgencyId, details: &Details) -> Result<Statement, Desc
     let number = number.and_then(|digits| card::organisation_number(&digits));
     let kind = details.get(Field::Kind).and_then(vocabulary::publisher_type_iri);
     let iri = profile_iri(agency);
-    let licence = details.get(Field::Licence);
-    let mailto = details
-        .get(Field::Email)
-        .map(|email| format!("mailto:{}", segment(email).replace("%40", "@")));
-    let catalogue = (licence == Some(national::CC0)).then(|| catalogue_iri(agency));
+    let mailto = details.get(Field::Email).map(mailto_iri);
+    // The profile names the agency's catalogue only to give it a licence.
+    let is_cc0 = details.get(Field::Licence) == Some(national::CC0);
+    let catalogue = is_cc0.then(|| catalogue_iri(agency));
 
     let properties = [
         (term::FOAF_MBOX, mailto.map(Object::Iri)),
@@ -56,6 +55,10 @@ pub fn statement(agency: &AgencyId, details: &Details) -> Result<Statement, Desc
         (Node::Iri(catalogue), term::DCTERMS_LICENSE.to_owned(), Object::Iri(CC0.to_owned()))
     });
     Ok(Statement::describe(RecordKind::Profile, &Description::new(&iri, triples.chain(licence))?))
+}
+
+fn mailto_iri(email: &str) -> String {
+    format!("mailto:{}", segment(email).replace("%40", "@"))
 }
 
 fn catalogue_iri(agency: &AgencyId) -> String {
@@ -85,7 +88,7 @@ fn published(reader: &Reader, agency: &AgencyId) -> Result<Option<Description>, 
 
 /// Returns the name that an agency has published, unless it is the placeholder.
 pub fn chosen_name(reader: &Reader, agency: &AgencyId) -> Result<Option<String>, StoreError> {
-    let names = published(reader, agency)?.map_or_default(|it| Agent::of(&it).name);
+    let names = published(reader, agency)?.map_or_default(|profile| Agent::of(&profile).name);
     let name = Text::in_languages(&names, &["sv", "en"]).map(str::to_owned);
     Ok(name.filter(|name| *name != placeholder_name(agency)))
 }

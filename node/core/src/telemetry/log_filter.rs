@@ -7,34 +7,14 @@ use super::moved_modules::{CRATES, MOVED_IN_CORE, MOVED_MODULES};
 
 /// Returns `filter` with additional directives for the current paths of the modules that it names.
 pub(super) fn with_current_paths(filter: &str) -> String {
-    // The target, and the rest: a span, a level or nothing.
-    let mut directives: Vec<(&str, &str)> = filter
-        .split(',')
-        .map(|directive| directive.split_at(directive.find(['[', '=']).unwrap_or(directive.len())))
-        .filter(|(target, _)| {
-            ["dela_n", "dela_h", "dela_c"].iter().any(|start| target.starts_with(start))
-        })
-        .collect();
-    // Of two directives with the same target, the later one wins.
+    let mut directives: Vec<_> = filter.split(',').map(split_directive).collect();
+    directives.retain(|(target, _)| may_have_moved(target));
+    // Of two directives with the same target the later one wins, so the most specific come last.
     directives.sort_by_key(|(target, _)| target.len());
 
     let mut added = Vec::new();
-    for (target, rest) in directives {
-        if "dela_http::ui".starts_with(target) {
-            // In 0.2.0, the web UI was a module of `dela_http`.
-            added.push(format!("dela_web{rest}"));
-        } else if let Some(path) = target.strip_prefix("dela_http::ui") {
-            added.push(format!("dela_web{path}{rest}"));
-        } else if "dela_node::".starts_with(target) {
-            added.extend(CRATES.map(|name| format!("{name}{rest}")));
-        } else if let Some(path) = target.strip_prefix("dela_node::") {
-            for path in current_paths(path) {
-                added.extend(moved_in_core(&path).map(|path| format!("{path}{rest}")));
-                added.push(format!("{path}{rest}"));
-            }
-        } else {
-            added.extend(moved_in_core(target).map(|path| format!("{path}{rest}")));
-        }
+    for (target, suffix) in directives {
+        added.extend(current_targets(target).iter().map(|current| format!("{current}{suffix}")));
     }
 
     // The filter comes last, so that a directive with a current path wins.
@@ -42,27 +22,74 @@ pub(super) fn with_current_paths(filter: &str) -> String {
     added.join(",")
 }
 
+/// Splits a directive into its target and its suffix: a span, a level or nothing.
+fn split_directive(directive: &str) -> (&str, &str) {
+    directive.split_at(directive.find(['[', '=']).unwrap_or(directive.len()))
+}
+
+/// Returns whether a target begins like `dela_node`, `dela_http` or `dela_core`.
+fn may_have_moved(target: &str) -> bool {
+    ["dela_n", "dela_h", "dela_c"].iter().any(|start| target.starts_with(start))
+}
+
+/// Returns the targets that now match the moved modules which `target` used to match.
+fn current_targets(target: &str) -> Vec<String> {
+    // In 0.2.0, the web UI was a module of `dela_http`.
+    let covers_web_ui = "dela_http::ui".starts_with(target);
+    if covers_web_ui {
+        return vec!["dela_web".to_owned()];
+    }
+    if let Some(path) = target.strip_prefix("dela_http::ui") {
+        return vec![format!("dela_web{path}")];
+    }
+
+    let covers_all_of_node = "dela_node::".starts_with(target);
+    if covers_all_of_node {
+        return CRATES.map(str::to_owned).into();
+    }
+    let Some(released_path) = target.strip_prefix("dela_node::") else {
+        return moved_in_core(target).collect();
+    };
+    let mut targets = Vec::new();
+    for path in current_paths(released_path) {
+        // A module may have moved a second time, within `dela_core`.
+        targets.extend(moved_in_core(&path));
+        targets.push(path);
+    }
+    targets
+}
+
 /// Returns the current paths of the modules whose released path starts with `prefix`.
 fn current_paths(prefix: &str) -> impl Iterator<Item = String> {
-    let listed = MOVED_MODULES.iter().filter(move |(old, _)| old.starts_with(prefix));
+    let matching = MOVED_MODULES.iter().filter(move |(old, _)| old.starts_with(prefix));
     let is_listed = MOVED_MODULES.iter().any(|(old, _)| *old == prefix);
-    let closest_parent = MOVED_MODULES
+    let moved_with_parent = if is_listed { None } else { path_below_moved_parent(prefix) };
+    matching.map(|(_, new)| (*new).to_owned()).chain(moved_with_parent)
+}
+
+/// Returns the current path of a module that moved with its closest listed parent.
+fn path_below_moved_parent(released_path: &str) -> Option<String> {
+    let (new_parent, child) = MOVED_MODULES
         .iter()
-        .filter_map(|(old, new)| Some((new, prefix.strip_prefix(old)?.strip_prefix("::")?)))
-        .min_by_key(|(_, child)| child.len());
-    let with_parent =
-        if is_listed { None } else { closest_parent.map(|(new, child)| format!("{new}::{child}")) };
-    listed.map(|(_, new)| (*new).to_owned()).chain(with_parent)
+        .filter_map(|(old, new)| Some((new, path_below(released_path, old)?)))
+        .min_by_key(|(_, child)| child.len())?;
+    Some(format!("{new_parent}::{child}"))
+}
+
+fn path_below<'a>(path: &'a str, parent: &str) -> Option<&'a str> {
+    path.strip_prefix(parent)?.strip_prefix("::")
 }
 
 /// Returns the current paths of the modules of `dela_core` that `target` no longer matches.
 fn moved_in_core(target: &str) -> impl Iterator<Item = String> {
     MOVED_IN_CORE.iter().filter_map(move |(old, new)| {
         let prefix = target.strip_prefix("dela_core::")?;
-        if old.starts_with(prefix) && !new.starts_with(prefix) {
+        let has_left_target = old.starts_with(prefix) && !new.starts_with(prefix);
+        if has_left_target {
             return Some(format!("dela_core::{new}"));
         }
-        let child = prefix.strip_prefix(old)?.strip_prefix("::")?;
+        // The target may also name something inside the moved module.
+        let child = path_below(prefix, old)?;
         Some(format!("dela_core::{new}::{child}"))
     })
 }

@@ -63,7 +63,8 @@ pub(super) fn normalise_query(typed: &str) -> Option<String> {
 impl FailedSearches {
     /// Records a visitor's first search for `words` on that day.
     pub(super) fn record(&mut self, words: &str, day: Day) {
-        let today: DayMask = 1 << day.number().saturating_sub(day.month_begin().number());
+        let days_into_month = day.number().saturating_sub(day.month_begin().number());
+        let today: DayMask = 1 << days_into_month;
         if let Some(days) = self.named.get_mut(words) {
             *days |= today;
             return;
@@ -72,12 +73,14 @@ impl FailedSearches {
         if !self.waiting.contains_key(&id) && self.waiting.len() >= PENDING_MAX {
             self.evict_one();
         }
-        let one = self.waiting.entry(id).or_default();
-        one.is_of_several |= one.days & today != 0;
-        one.days |= today;
-        let is_common = one.is_of_several && one.days.count_ones() >= DAYS_MIN;
+        let pending = self.waiting.entry(id).or_default();
+        // A visitor counts once a day, so a second search today is another visitor's.
+        let was_made_today = pending.days & today != 0;
+        pending.is_of_several |= was_made_today;
+        pending.days |= today;
+        let is_common = pending.is_of_several && pending.days.count_ones() >= DAYS_MIN;
         if is_common && self.named.len() < COUNTED_SEARCHES_MAX {
-            self.named.insert(words.to_owned(), one.days);
+            self.named.insert(words.to_owned(), pending.days);
             self.waiting.remove(&id);
         }
     }
@@ -92,8 +95,11 @@ impl FailedSearches {
 
     /// Evicts the pending search that was made on the fewest days, and of those the least recent.
     fn evict_one(&mut self) {
-        let least = self.waiting.iter().min_by_key(|(_, one)| (one.days.count_ones(), one.days));
-        if let Some(id) = least.map(|(id, _)| *id) {
+        let rarest = self
+            .waiting
+            .iter()
+            .min_by_key(|(_, pending)| (pending.days.count_ones(), pending.days));
+        if let Some(id) = rarest.map(|(id, _)| *id) {
             self.waiting.remove(&id);
         }
     }

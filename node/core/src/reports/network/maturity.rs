@@ -10,28 +10,35 @@ const CAVEAT: Words = words(
 );
 
 pub(super) fn evidence(sections: &[ReportSection], language: Language) -> MaturityEvidence {
-    let question = |line: &'static str| {
-        // A line has the question's number, the names of the figures that answer it, an optional
-        // page, and its subject in both languages.
-        let [number, names, page, swedish, english] = *line.split('\t').collect::<Vec<_>>() else {
-            return None;
-        };
-        let mut question = MaturityQuestion::default();
-        question.number = number.into();
-        question.subject = words(swedish, english).text(language).into();
-
-        let is_evidence = |figure_name: &str| names.split(' ').any(|name| name == figure_name);
-        let figures = sections.iter().flat_map(|section| &section.figures);
-        question.figures = figures.filter(|figure| is_evidence(&figure.name)).cloned().collect();
-        question.page = (!page.is_empty()).then(|| page.to_owned());
-        Some(question)
-    };
+    let lines = include_str!("maturity.tsv").lines();
+    let questions = lines.filter_map(|line| read_question(line, sections, language));
+    let has_evidence =
+        |question: &MaturityQuestion| !question.figures.is_empty() || question.page.is_some();
 
     let mut evidence = MaturityEvidence::default();
     evidence.edition = EDITION.into();
     evidence.caveat = CAVEAT.text(language).into();
-    let questions = include_str!("maturity.tsv").lines().filter_map(question);
-    (evidence.questions, evidence.unanswered) =
-        questions.partition(|question| !question.figures.is_empty() || question.page.is_some());
+    (evidence.questions, evidence.unanswered) = questions.partition(has_evidence);
     evidence
+}
+
+/// Reads one line of `maturity.tsv`, and adds the report's figures that answer its question.
+fn read_question(
+    line: &'static str,
+    sections: &[ReportSection],
+    language: Language,
+) -> Option<MaturityQuestion> {
+    let [number, figure_names, page, swedish, english] = *line.split('\t').collect::<Vec<_>>()
+    else {
+        return None;
+    };
+    let mut question = MaturityQuestion::default();
+    question.number = number.into();
+    question.subject = words(swedish, english).text(language).into();
+
+    let is_evidence = |figure_name: &str| figure_names.split(' ').any(|name| name == figure_name);
+    let figures = sections.iter().flat_map(|section| &section.figures);
+    question.figures = figures.filter(|figure| is_evidence(&figure.name)).cloned().collect();
+    question.page = (!page.is_empty()).then(|| page.to_owned());
+    Some(question)
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use dela_catalogue::calendar::Day;
-use dela_protocol::api::NetworkReport;
+use dela_protocol::api::{NetworkReport, ReportFigure};
 
 use super::Comparison;
 use crate::ops::health::Localiser;
@@ -15,58 +15,37 @@ use crate::query::{Index, IndexError};
 const NAMES_MAX: usize = 20;
 const CAMPAIGNS_MAX: usize = 2;
 
-fn names(all: &[String], say: Localiser) -> String {
-    let mut named: Vec<_> = all.iter().take(NAMES_MAX).map(|name| quoted(name)).collect();
-    if all.len() > NAMES_MAX {
-        named.push(format!("{} {}", all.len() - NAMES_MAX, say.of("till", "more")));
+fn join_names(names: &[String], say: Localiser) -> String {
+    let mut items: Vec<_> = names.iter().take(NAMES_MAX).map(|name| quoted(name)).collect();
+    if names.len() > NAMES_MAX {
+        items.push(format!("{} {}", names.len() - NAMES_MAX, say.of("till", "more")));
     }
-    let last = named.pop().unwrap_or_default();
-    if named.is_empty() {
+    let last = items.pop().unwrap_or_default();
+    if items.is_empty() {
         last
     } else {
-        format!("{} {} {last}", named.join(", "), say.of("och", "and"))
+        format!("{} {} {last}", items.join(", "), say.of("och", "and"))
     }
 }
 
 /// States what happened in the period. An unknown figure gets no sentence.
-pub(super) fn events(
+pub(super) fn events_of_period(
     index: &Index,
     comparison: &Comparison<'_>,
     report: &NetworkReport,
 ) -> Result<Vec<String>, IndexError> {
     let say = Localiser(comparison.language);
     let figure = |name: &str| {
-        report
-            .sections
-            .iter()
-            .flat_map(|section| &section.figures)
-            .find(|figure| figure.name == name)
+        let mut figures = report.sections.iter().flat_map(|section| &section.figures);
+        figures.find(|figure| figure.name == name)
     };
     let value = |name| figure(name)?.value;
 
     let mut sentences = Vec::new();
-    if let Some(datasets) = value("datasets") {
-        let change = figure("datasets").and_then(|figure| figure.change);
+    if let Some(ReportFigure { value: Some(datasets), change, .. }) = figure("datasets") {
         let compares_all_members = report.compared == comparison.after.overview.counted;
-        let change = if compares_all_members { change } else { None };
-        sentences.push(match change.map(|change| (change.signum(), change.unsigned_abs())) {
-            None => say.of(
-                format!("Antalet datamängder är {datasets}."),
-                format!("The number of datasets is {datasets}."),
-            ),
-            Some((0, _)) => say.of(
-                format!("Antalet datamängder är oförändrat, {datasets}."),
-                format!("The number of datasets stayed at {datasets}."),
-            ),
-            Some((1, by)) => say.of(
-                format!("Antalet datamängder ökade med {by}, till {datasets}."),
-                format!("The number of datasets rose by {by}, to {datasets}."),
-            ),
-            Some((_, by)) => say.of(
-                format!("Antalet datamängder minskade med {by}, till {datasets}."),
-                format!("The number of datasets fell by {by}, to {datasets}."),
-            ),
-        });
+        let change = if compares_all_members { *change } else { None };
+        sentences.push(dataset_count_sentence(*datasets, change, say));
     }
 
     // An agency that is alone has joined nobody.
@@ -82,8 +61,8 @@ pub(super) fn events(
         ));
     }
 
-    if let Some((organisations, datasets)) =
-        value("listed_organisations").zip(value("listed_datasets"))
+    if let Some(organisations) = value("listed_organisations")
+        && let Some(datasets) = value("listed_datasets")
     {
         let those = if organisations == 1 {
             "organisation that is not a member"
@@ -97,8 +76,33 @@ pub(super) fn events(
         ));
     }
 
-    sentences.extend(campaigns(index, comparison)?);
+    sentences.extend(campaign_progress(index, comparison)?);
     Ok(sentences)
+}
+
+fn dataset_count_sentence(datasets: u64, change: Option<i64>, say: Localiser) -> String {
+    let Some(change) = change else {
+        return say.of(
+            format!("Antalet datamängder är {datasets}."),
+            format!("The number of datasets is {datasets}."),
+        );
+    };
+
+    let by = change.unsigned_abs();
+    match change {
+        0 => say.of(
+            format!("Antalet datamängder är oförändrat, {datasets}."),
+            format!("The number of datasets stayed at {datasets}."),
+        ),
+        1.. => say.of(
+            format!("Antalet datamängder ökade med {by}, till {datasets}."),
+            format!("The number of datasets rose by {by}, to {datasets}."),
+        ),
+        ..0 => say.of(
+            format!("Antalet datamängder minskade med {by}, till {datasets}."),
+            format!("The number of datasets fell by {by}, to {datasets}."),
+        ),
+    }
 }
 
 fn arrivals_and_departures(report: &NetworkReport, say: Localiser) -> Vec<String> {
@@ -108,7 +112,7 @@ fn arrivals_and_departures(report: &NetworkReport, say: Localiser) -> Vec<String
         (&report.left_members, "lämnade nätverket", "left the network"),
     ] {
         if !members.is_empty() {
-            sentences.push(format!("{} {}.", names(members, say), say.of(swedish, english)));
+            sentences.push(format!("{} {}.", join_names(members, say), say.of(swedish, english)));
         }
     }
     sentences
@@ -129,23 +133,31 @@ fn running_campaigns(
 
     let months = sources.finished.range(period.first..=period.last);
     let mut seen = BTreeSet::new();
-    let kept = months.flat_map(|(_, month)| &month.campaigns);
-    Ok(kept
+    let campaigns_of_months = months.flat_map(|(_, month)| &month.campaigns);
+    Ok(campaigns_of_months
         .filter(|campaign| !index.hidden().hides(&campaign.id) && seen.insert(campaign.id))
         .cloned()
         .collect())
 }
 
 /// States the progress of the first campaigns.
-fn campaigns(index: &Index, comparison: &Comparison<'_>) -> Result<Vec<String>, IndexError> {
+fn campaign_progress(
+    index: &Index,
+    comparison: &Comparison<'_>,
+) -> Result<Vec<String>, IndexError> {
     let Comparison { organisations, specifications, agency, language, .. } = comparison;
-    let (Some(organisations), None) = (organisations, agency) else {
+    let Some(organisations) = organisations else { return Ok(Vec::new()) };
+    // One member's part of the report has no campaigns.
+    if agency.is_some() {
         return Ok(Vec::new());
-    };
+    }
     let say = Localiser(*language);
     let running = running_campaigns(index, comparison)?;
     let with_specifications = running.iter().filter_map(|campaign| {
-        Some((campaign, specifications.iter().find(|it| it.has_id(&campaign.specification))?))
+        let specification = specifications
+            .iter()
+            .find(|specification| specification.has_id(&campaign.specification))?;
+        Some((campaign, specification))
     });
 
     let mut sentences = Vec::new();
@@ -174,7 +186,7 @@ pub(super) fn absences(comparison: &Comparison<'_>) -> Vec<String> {
     let say = Localiser(*language);
     let mut sentences = Vec::new();
     if !after.carried.is_empty() {
-        let names = names(&after.carried, say);
+        let names = join_names(&after.carried, say);
         sentences.push(say.of(
             format!("Siffror från en tidigare månad används för {names}."),
             format!("Figures from an earlier month are used for {names}."),
@@ -186,7 +198,7 @@ pub(super) fn absences(comparison: &Comparison<'_>) -> Vec<String> {
         members.filter(|(member, totals)| totals.is_none() && member.belonged_in(period.last));
     let absent: Vec<_> = absent.map(|(member, _)| member.name.clone()).collect();
     if !absent.is_empty() {
-        let names = names(&absent, say);
+        let names = join_names(&absent, say);
         sentences.push(say.of(
             format!("Siffror saknas för {names}."),
             format!("There are no figures for {names}."),
@@ -202,10 +214,11 @@ pub(super) fn revisions(comparison: &Comparison<'_>) -> Vec<String> {
     let mut sentences = Vec::new();
     for (month, finished) in sources.finished.range(period.first..=period.last) {
         let newest_first = finished.revisions.iter().rev();
-        let revised: Vec<_> =
-            newest_first.map(|it| format!("{} ({})", it.member, it.day)).collect();
+        let revised: Vec<_> = newest_first
+            .map(|revision| format!("{} ({})", revision.member, revision.day))
+            .collect();
         if !revised.is_empty() {
-            let names = names(&revised, say);
+            let names = join_names(&revised, say);
             sentences.push(say.of(
                 format!("Siffrorna för {month} har reviderats i efterhand för {names}."),
                 format!("The figures of {month} have been revised afterwards for {names}."),
@@ -225,7 +238,7 @@ pub(super) fn earlier_revisions(comparison: &Comparison<'_>) -> Option<String> {
             Some(say.of(format!("{month} (senast {day})"), format!("{month} (last on {day})")))
         })
         .collect();
-    let months = names(&revised, say);
+    let months = join_names(&revised, say);
     (!revised.is_empty()).then(|| {
         say.of(
             format!("Tidigare månader som har reviderats: {months}."),

@@ -8,6 +8,7 @@ use dela_catalogue::language::{Words, words};
 use std::collections::{BTreeMap, BTreeSet};
 
 use dela_protocol::api::ReportFigure;
+use dela_protocol::id::AgencyId;
 use dela_protocol::listing::CountedOrganisation;
 
 use super::snapshot::{Snapshot, Sources};
@@ -35,62 +36,62 @@ pub(super) struct Organisations {
 
 impl Organisations {
     /// Returns `None` for a month without signed summaries.
-    pub(super) fn at(
+    pub(super) fn at_end_of(
         index: &Index,
         sources: &Sources<'_>,
         snapshot: &Snapshot,
         month: Month,
     ) -> Result<Option<Self>, IndexError> {
-        let mut current = match snapshot.overview.basis.as_str() {
+        let mut counted_today = match snapshot.overview.basis.as_str() {
             "current" => Some(index.count_organisations()?),
             "signed" => None,
             _ => return Ok(None),
         };
 
-        let finished = sources.finished.get(&month);
-        let mut found = Self::default();
+        let mut organisations = Self::default();
         for (member, totals) in sources.members.iter().zip(&snapshot.totals) {
             let Some(totals) = totals else { continue };
-            if let Some(current) = &mut current {
-                found.add_all(current.remove(&member.id).unwrap_or_default().into_values());
-                continue;
+            match &mut counted_today {
+                Some(by_member) => {
+                    organisations
+                        .add_all(by_member.remove(&member.id).unwrap_or_default().into_values());
+                }
+                None => {
+                    organisations.add_all(signed_organisations(sources, &member.id, totals, month));
+                }
             }
-
-            let summary = sources.summary(&member.id, month);
-            let signed = summary.map_or_default(|summary| summary.organisations.clone());
-            if signed.is_empty() {
-                let kept = finished.and_then(|month| month.members.get(&member.id));
-                found.add_all(kept.map(|kept| itself(kept, totals)));
-            }
-            found.add_all(signed);
         }
 
         // An organisation that is a member does not also count as listed.
-        if let Some(finished) = finished {
+        if let Some(finished) = sources.finished.get(&month) {
             for member in finished.members.values() {
-                found.listed.remove(&member.key);
+                organisations.listed.remove(&member.key);
             }
         } else {
             for member in index.current_members(month.end())? {
-                found.listed.remove(&index.organisation(&member.id)?.key);
+                organisations.listed.remove(&index.organisation(&member.id)?.key);
             }
         }
-        Ok(Some(found))
+        Ok(Some(organisations))
     }
 
-    fn add_all(&mut self, all: impl IntoIterator<Item = CountedOrganisation>) {
-        for one in all {
-            self.add(one);
+    fn add_all(&mut self, organisations: impl IntoIterator<Item = CountedOrganisation>) {
+        for organisation in organisations {
+            self.add(organisation);
         }
     }
 
-    fn add(&mut self, one: CountedOrganisation) {
-        let side = if one.listed_datasets > 0 { &mut self.listed } else { &mut self.participants };
-        if let Some(known) = side.get_mut(&one.key) {
-            known.listed_datasets = known.listed_datasets.max(one.listed_datasets);
-            known.specifications.extend(one.specifications);
+    fn add(&mut self, organisation: CountedOrganisation) {
+        let group = if organisation.listed_datasets > 0 {
+            &mut self.listed
         } else {
-            side.insert(one.key.clone(), one);
+            &mut self.participants
+        };
+        if let Some(known) = group.get_mut(&organisation.key) {
+            known.listed_datasets = known.listed_datasets.max(organisation.listed_datasets);
+            known.specifications.extend(organisation.specifications);
+        } else {
+            group.insert(organisation.key.clone(), organisation);
         }
     }
 
@@ -100,47 +101,69 @@ impl Organisations {
         specification: &KeptSpecification,
         only_municipalities: bool,
     ) -> (u64, u64) {
-        let keys = |organisations: &BTreeMap<String, CountedOrganisation>| -> BTreeSet<String> {
-            let with_rows = organisations.values().filter(|organisation| {
-                organisation.specifications.iter().any(|id| specification.has_id(id))
-            });
-            with_rows
-                .filter(|organisation| organisation.is_municipality || !only_municipalities)
-                .map(|organisation| organisation.key.clone())
-                .collect()
-        };
-        let participants = keys(&self.participants);
-        let only_listed = keys(&self.listed).difference(&participants).count();
+        let keys_with_rows =
+            |organisations: &BTreeMap<String, CountedOrganisation>| -> BTreeSet<String> {
+                let with_rows = organisations.values().filter(|organisation| {
+                    organisation.specifications.iter().any(|id| specification.has_id(id))
+                });
+                with_rows
+                    .filter(|organisation| organisation.is_municipality || !only_municipalities)
+                    .map(|organisation| organisation.key.clone())
+                    .collect()
+            };
+        let participants = keys_with_rows(&self.participants);
+        let only_listed = keys_with_rows(&self.listed).difference(&participants).count();
         (participants.len() as u64, only_listed as u64)
     }
 
     fn listed_datasets(&self) -> u64 {
-        self.listed.values().map(|one| u64::from(one.listed_datasets)).sum()
+        self.listed.values().map(|organisation| u64::from(organisation.listed_datasets)).sum()
     }
 }
 
+/// Returns the organisations in a member's summary of a month. A summary that names none stands
+/// for the member itself.
+fn signed_organisations(
+    sources: &Sources<'_>,
+    member: &AgencyId,
+    totals: &Totals,
+    month: Month,
+) -> Vec<CountedOrganisation> {
+    if let Some(summary) = sources.summary(member, month)
+        && !summary.organisations.is_empty()
+    {
+        return summary.organisations.clone();
+    }
+    let kept = sources.finished.get(&month).and_then(|finished| finished.members.get(member));
+    Vec::from_iter(kept.map(|kept| member_as_organisation(kept, totals)))
+}
+
 /// Returns the organisation of a member that has rows only for itself.
-fn itself(member: &KeptMember, totals: &Totals) -> CountedOrganisation {
-    let mut itself = CountedOrganisation::default();
-    itself.is_municipality = member.is_municipality;
-    itself.key.clone_from(&member.key);
+fn member_as_organisation(member: &KeptMember, totals: &Totals) -> CountedOrganisation {
+    let mut organisation = CountedOrganisation::default();
+    organisation.is_municipality = member.is_municipality;
+    organisation.key.clone_from(&member.key);
     let followed = totals.specifications.iter().flatten().filter(|(_, count)| **count > 0);
-    itself.specifications = followed.map(|(specification, _)| *specification).collect();
-    itself
+    organisation.specifications = followed.map(|(specification, _)| *specification).collect();
+    organisation
 }
 
 impl Comparison<'_> {
     /// Counts the organisations in each combined table.
     pub(super) fn participants(&self) -> Vec<ReportFigure> {
         let mut rows = Vec::new();
-        let (Some(found), None) = (&self.organisations, &self.agency) else {
+        let Some(organisations) = &self.organisations else { return rows };
+        // One member's part of the report does not count the others.
+        if self.agency.is_some() {
             return rows;
-        };
+        }
         for specification in &self.specifications {
             let label = format!("{} ({})", specification.title, specification.author);
-            let (count, _) = found.with_rows(specification, false);
+            let only_municipalities = false;
+            let (count, _) = organisations.with_rows(specification, only_municipalities);
             let mut row = row(&format!("participants_{}", specification.id), &label, Some(count));
-            row.page = self.page(format!("/specification/{}/coverage", specification.id));
+            row.page =
+                self.page_if_current(format!("/specification/{}/coverage", specification.id));
             rows.push(row);
         }
         rows.sort_by_key(|row| Reverse(row.value));
@@ -148,7 +171,7 @@ impl Comparison<'_> {
     }
 
     /// Returns a page with today's state, unless the period has ended.
-    fn page(&self, path: String) -> Option<String> {
+    fn page_if_current(&self, path: String) -> Option<String> {
         (self.after.overview.basis == "current").then_some(path)
     }
 
@@ -162,28 +185,29 @@ impl Comparison<'_> {
             "Att bjuda in härnäst, med antal datamängder",
             "To invite next, with their numbers of datasets",
         );
-        let mut sections =
-            vec![("listed", listed, self.listed(index)?), ("invite", invite, self.to_invite())];
+        let mut sections = vec![
+            ("listed", listed, self.listed_figures(index)?),
+            ("invite", invite, self.to_invite()),
+        ];
         sections.retain(|(.., figures)| !figures.is_empty());
         Ok(sections)
     }
 
     /// Counts the listed organisations that are not members, if there are any.
-    fn listed(&self, index: &Index) -> Result<Vec<ReportFigure>, IndexError> {
-        let Some(current) =
-            self.organisations.as_ref().filter(|current| !current.listed.is_empty())
-        else {
+    fn listed_figures(&self, index: &Index) -> Result<Vec<ReportFigure>, IndexError> {
+        let Some(current) = &self.organisations else { return Ok(Vec::new()) };
+        if current.listed.is_empty() {
             return Ok(Vec::new());
-        };
+        }
         let say = Localiser(self.language);
-        let before =
-            Organisations::at(index, &self.sources, &self.before, self.period.first.before(1))?;
-        let figure = |name: &str, label: String, value: &dyn Fn(&Organisations) -> u64| {
-            let mut row = row(name, &label, Some(value(current)));
-            row.change = before
-                .as_ref()
-                .and_then(|before| value(current).checked_signed_diff(value(before)));
-            row.page = self.page("/organisations".to_owned());
+        let month_before = self.period.first.before(1);
+        let before = Organisations::at_end_of(index, &self.sources, &self.before, month_before)?;
+        let figure = |name: &str, label: String, count_in: &dyn Fn(&Organisations) -> u64| {
+            let count = count_in(current);
+            let mut row = row(name, &label, Some(count));
+            row.change =
+                before.as_ref().and_then(|before| count.checked_signed_diff(count_in(before)));
+            row.page = self.page_if_current("/organisations".to_owned());
             row
         };
 
@@ -191,7 +215,7 @@ impl Comparison<'_> {
             figure(
                 "listed_organisations",
                 say.of("Listade organisationer", "Listed organisations"),
-                &|all| all.listed.len() as u64,
+                &|organisations| organisations.listed.len() as u64,
             ),
             figure(
                 "listed_datasets",
@@ -202,8 +226,9 @@ impl Comparison<'_> {
         for specification in &self.specifications {
             let title = &specification.title;
             let label = say.of(format!("Med rader i {title}"), format!("With rows in {title}"));
-            let row = figure(&format!("listed_{}", specification.id), label, &|all| {
-                let (_, only_listed) = all.with_rows(specification, false);
+            let row = figure(&format!("listed_{}", specification.id), label, &|organisations| {
+                let only_municipalities = false;
+                let (_, only_listed) = organisations.with_rows(specification, only_municipalities);
                 only_listed
             });
             if row.value > Some(0) {
@@ -216,8 +241,11 @@ impl Comparison<'_> {
     /// Names the listed organisations that would add most: first those whose rows are already in
     /// combined tables, and then those with the most datasets.
     fn to_invite(&self) -> Vec<ReportFigure> {
-        let mut listed: Vec<_> =
-            self.organisations.iter().flat_map(|found| found.listed.values()).collect();
+        let mut listed: Vec<_> = self
+            .organisations
+            .iter()
+            .flat_map(|organisations| organisations.listed.values())
+            .collect();
         listed.sort_by_key(|organisation| {
             (
                 organisation.specifications.is_empty(),
@@ -225,15 +253,11 @@ impl Comparison<'_> {
                 &organisation.name,
             )
         });
-        let first = listed.into_iter().take(INVITED_MAX).enumerate();
-        first
-            .map(|(place, organisation)| {
-                row(
-                    &format!("invite_{}", place + 1),
-                    &organisation.name,
-                    Some(organisation.listed_datasets.into()),
-                )
-            })
-            .collect()
+        let mut rows = Vec::new();
+        for (place, organisation) in listed.into_iter().take(INVITED_MAX).enumerate() {
+            let datasets = Some(organisation.listed_datasets.into());
+            rows.push(row(&format!("invite_{}", place + 1), &organisation.name, datasets));
+        }
+        rows
     }
 }

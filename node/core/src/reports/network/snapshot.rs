@@ -50,7 +50,9 @@ impl<'a> Sources<'a> {
 
         // A report that lacks records says so, and promises nothing.
         let is_final = period.last < this_month && index.gaps().is_empty();
-        let first = period.months().next().unwrap_or(period.first).min(period.first.before(1));
+        // The months that are shown, and the one before the period, as far as they have ended.
+        let first_shown = period.months().next().unwrap_or(period.first);
+        let first = first_shown.min(period.first.before(1));
         let last = period.last.min(this_month.before(1));
         let finished = index.finished_months(first, last, &members, is_final)?;
 
@@ -65,10 +67,12 @@ impl<'a> Sources<'a> {
     /// member's part has the uses of its data, at whichever node.
     pub(super) fn uses(&self, first: Month, last: Month) -> Option<Uses> {
         let policy = self.index.policy();
-        let counted = self.finished.range(first..=last).flat_map(|(_, month)| &month.uses);
+        let uses_by_counter = self.finished.range(first..=last).flat_map(|(_, month)| &month.uses);
 
         let mut sum = None;
-        for (_, uses) in counted.filter(|(counter, _)| !policy.blocks(counter)) {
+        for (_, uses) in
+            uses_by_counter.filter(|(counting_agency, _)| !policy.blocks(counting_agency))
+        {
             let wanted = match &self.agency {
                 Some(publisher) => uses.by_publisher.get(publisher).copied().unwrap_or_default(),
                 None => uses.all,
@@ -116,7 +120,7 @@ impl<'a> Sources<'a> {
         self.finished.get(&month)?.members.get(member)?.summary.as_ref()
     }
 
-    pub(super) fn at(&self, month: Month) -> Snapshot {
+    pub(super) fn snapshot_at(&self, month: Month) -> Snapshot {
         let (basis, totals) = self.totals_at(month);
         let mut carried = Vec::new();
         for member in &self.members {
@@ -148,25 +152,29 @@ impl<'a> Sources<'a> {
     /// Returns each member's figures from the best source that has any, and the name of that source.
     fn totals_at(&self, month: Month) -> (&'static str, Vec<Option<Totals>>) {
         let policy = self.index.policy();
-        let read = |totals_of: &dyn Fn(&AgencyId) -> Option<Totals>| -> Vec<Option<Totals>> {
-            let of_member = |member: &Member| {
-                let is_counted = member.belonged_in(month) && !policy.blocks(&member.id);
-                if is_counted { totals_of(&member.id) } else { None }
+        let for_each_member =
+            |totals_of: &dyn Fn(&AgencyId) -> Option<Totals>| -> Vec<Option<Totals>> {
+                let totals_if_counted = |member: &Member| {
+                    let is_counted = member.belonged_in(month) && !policy.blocks(&member.id);
+                    if is_counted { totals_of(&member.id) } else { None }
+                };
+                self.members.iter().map(totals_if_counted).collect()
             };
-            self.members.iter().map(of_member).collect()
-        };
-        let has_signed = |member: &Member| {
+        let has_signed_month = |member: &Member| {
             self.summary(&member.id, month).is_some_and(|summary| summary.month == month)
         };
 
         let (basis, totals) = if month == self.this_month {
-            let counted = &self.census.totals;
-            ("current", read(&|id| Some(counted.get(id).cloned().unwrap_or(Totals::ZERO))))
-        } else if self.members.iter().any(has_signed) {
-            ("signed", read(&|id| self.summary(id, month).map(KeptSummary::totals)))
+            let census = &self.census.totals;
+            (
+                "current",
+                for_each_member(&|id| Some(census.get(id).cloned().unwrap_or(Totals::ZERO))),
+            )
+        } else if self.members.iter().any(has_signed_month) {
+            ("signed", for_each_member(&|id| self.summary(id, month).map(KeptSummary::totals)))
         } else {
             let date = month.last_day().to_string();
-            ("local", read(&|id| self.index.local_totals(*id, &date)))
+            ("local", for_each_member(&|id| self.index.local_totals(*id, &date)))
         };
         let has_figures = totals.iter().any(Option::is_some);
         (if has_figures { basis } else { "unknown" }, totals)
@@ -189,9 +197,10 @@ pub(super) fn sum(
     totals: &[Option<Totals>],
     value: impl Fn(&Totals) -> Option<u32>,
 ) -> Option<u64> {
-    totals
-        .iter()
-        .flatten()
-        .map(|member| value(member).map(u64::from))
-        .reduce(|sum, count| Some(sum? + count?))?
+    // The sum is unknown without members, and if one of them lacks the value.
+    let mut sum = None;
+    for member in totals.iter().flatten() {
+        *sum.get_or_insert(0) += u64::from(value(member)?);
+    }
+    sum
 }

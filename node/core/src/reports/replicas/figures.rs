@@ -34,25 +34,27 @@ pub fn figures(replicas: &Replicas, own: &AgencyId, now: Timestamp) -> ReplicaFi
         let short = files.iter().filter(|file| shortfall_of(&file.status) == Some(shortfall));
         (shortfall, count(short.count()))
     });
-    let offers = offers
+    let usable_offers = offers
         .iter()
         .filter(|(agency, offer)| *agency != own && offer.accepts(own) && !offers.is_leaf(agency));
 
-    let unheld = files.iter().filter(|file| file.status.holders.is_empty());
-    let reasons = unheld.clone().filter_map(|file| file.status.shortfall);
+    let without_replica = files.iter().filter(|file| file.status.holders.is_empty());
+    let reasons_without_replica = without_replica.clone().filter_map(|file| file.status.shortfall);
     let lacks_room = [Shortfall::NoRoom, Shortfall::Declined, Shortfall::TooFewOffers];
 
     let unconfirmed = removals.iter().filter(|removal| removal.is_unconfirmed());
     let waiting = removals.iter().filter(|removal| removal.is_waiting);
-    let allowed = Duration::from_secs(CONFIRMED_WITHIN_DAYS * 24 * 60 * 60);
-    let overdue = waiting.filter(|removal| now.since(removal.removed_at) > allowed);
+    let confirmation_time = Duration::from_secs(CONFIRMED_WITHIN_DAYS * 24 * 60 * 60);
+    let overdue = waiting.filter(|removal| now.since(removal.removed_at) > confirmation_time);
 
     ReplicaFigures {
-        offers: count(offers.count()),
+        offers: count(usable_offers.count()),
         own_files: count(files.len()),
         shortfalls: shortfalls.filter(|(_, files)| *files > 0).collect(),
-        without_replica: count(unheld.count()),
-        without_room: count(reasons.filter(|reason| lacks_room.contains(reason)).count()),
+        without_replica: count(without_replica.count()),
+        without_room: count(
+            reasons_without_replica.filter(|reason| lacks_room.contains(reason)).count(),
+        ),
         room_bytes: usage.room_bytes,
         used_bytes: usage.used_bytes,
         held: usage.files,

@@ -63,20 +63,8 @@ impl<'a> Names<'a> {
         dataset: EntityId,
         key: &FileKey,
     ) -> Result<(String, bool), IndexError> {
-        let names = get_or_try_insert(&mut self.files, dataset, || {
-            let editions = self.index.signed_editions(&key.agency, &dataset)?;
-            let mut names = BTreeMap::new();
-            for file in editions.map_or_default(|editions| editions.files) {
-                for (age, edition) in file.editions.iter().enumerate() {
-                    // The same bytes may be the newest edition of one file and an older one of
-                    // another.
-                    if age == 0 || !names.contains_key(&edition.file) {
-                        names.insert(edition.file, (file.name.clone(), age == 0));
-                    }
-                }
-            }
-            Ok::<_, IndexError>(names)
-        })?;
+        let read_names = || edition_names(self.index, &key.agency, &dataset);
+        let names = get_or_try_insert(&mut self.files, dataset, read_names)?;
         Ok(names.get(&key.file).cloned().unwrap_or_default())
     }
 
@@ -92,6 +80,26 @@ impl<'a> Names<'a> {
         described.name = name;
         Ok(described)
     }
+}
+
+/// Returns the file name of each edition of a dataset, and whether it is that file's newest.
+fn edition_names(
+    index: &Index,
+    agency: &AgencyId,
+    dataset: &EntityId,
+) -> Result<BTreeMap<FileId, (String, bool)>, IndexError> {
+    let mut names = BTreeMap::new();
+    let Some(editions) = index.signed_editions(agency, dataset)? else { return Ok(names) };
+    for file in editions.files {
+        for (age, edition) in file.editions.iter().enumerate() {
+            let is_newest = age == 0;
+            // The same bytes may be the newest edition of one file and an older one of another.
+            if is_newest || !names.contains_key(&edition.file) {
+                names.insert(edition.file, (file.name.clone(), is_newest));
+            }
+        }
+    }
+    Ok(names)
 }
 
 fn title_of(record: &Record, language: Language) -> Option<String> {

@@ -103,8 +103,25 @@ fn rule_of(rules: &Rules, scope: Scope) -> Option<Rule> {
     rules.exclusions.contains(&scope).then_some(Rule::Exclude).or(pin)
 }
 
-fn word(rule: Rule) -> Option<String> {
+fn api_name(rule: Rule) -> Option<String> {
     RULES.iter().find(|(_, known)| *known == rule).map(|(word, _)| (*word).to_owned())
+}
+
+/// The order in which the datasets that fit a name are chosen.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Preference {
+    HasRule,
+    Published,
+    /// Withdrawn, or known only from a rule.
+    Gone,
+}
+
+fn datasets_with_rule(rules: &Rules) -> BTreeSet<EntityId> {
+    let datasets = rules.pins.iter().chain(&rules.exclusions).filter_map(|scope| match scope {
+        Scope::Dataset(id) => Some(*id),
+        Scope::Agency(_) => None,
+    });
+    datasets.collect()
 }
 
 impl ReplicaReporter<'_> {
@@ -125,12 +142,15 @@ impl ReplicaReporter<'_> {
 
         let subject = self.names.scope(scope)?;
         let previous = rule_of(&rules, scope);
+        let has_rule_to_remove = |only: Option<Rule>| {
+            previous.is_some_and(|previous| only.is_none_or(|only| only == previous))
+        };
         let rule = match change {
             RuleChange::Set(_) if publisher == Some(self.index.own()) => {
                 return Err(RuleError::Own);
             }
             RuleChange::Set(rule) => Some(rule),
-            RuleChange::Remove(only) if previous.is_some() && only.or(previous) == previous => None,
+            RuleChange::Remove(only) if has_rule_to_remove(only) => None,
             RuleChange::Remove(only) => {
                 let state = match only {
                     Some(Rule::Pin) => "pinned",
@@ -142,7 +162,7 @@ impl ReplicaReporter<'_> {
             }
         };
 
-        let warnings = self.warnings(&rules, (scope, publisher), rule);
+        let warnings = self.warnings(&rules, scope, publisher, rule);
         Ok(RulePlan { scope, subject, rule, previous, warnings, language: self.language })
     }
 
@@ -150,14 +170,19 @@ impl ReplicaReporter<'_> {
     /// the agency's catalogue is gone.
     fn find_agency(&self, name: &str, rules: &Rules) -> Result<AgencyId, IndexError> {
         let digits = name.trim().to_ascii_lowercase();
-        let mut ruled = rules.pins.iter().chain(&rules.exclusions).filter_map(|scope| {
-            let Scope::Agency(id) = scope else { return None };
-            let fits = digits.len() >= PREFIX_DIGITS_MIN && id.to_string().starts_with(&digits);
-            fits.then_some(*id)
-        });
-        if let (Some(only), None) = (ruled.next(), ruled.next()) {
-            return Ok(only);
+        let has_prefix = |id: &AgencyId| {
+            digits.len() >= PREFIX_DIGITS_MIN && id.to_string().starts_with(&digits)
+        };
+        // A rule can be removed by its id even if the agency's catalogue is gone.
+        let mut ruled =
+            rules.pins.iter().chain(&rules.exclusions).filter_map(|scope| match scope {
+                Scope::Agency(id) if has_prefix(id) => Some(*id),
+                _ => None,
+            });
+        if let (Some(only_match), None) = (ruled.next(), ruled.next()) {
+            return Ok(only_match);
         }
+
         let agency = self.index.agency_named(name.trim())?;
         let is_known = self.index.reader().catalogue(&agency).is_some();
         if is_known { Ok(agency) } else { Err(IndexError::NoAgency(agency.to_string())) }
@@ -170,51 +195,55 @@ impl ReplicaReporter<'_> {
         name: &DatasetName,
         prefers_rule: bool,
     ) -> Result<EntityId, IndexError> {
-        let reader = self.index.reader();
-        let rules = self.replicas.rules();
-        let ruled = rules.pins.iter().chain(&rules.exclusions).filter_map(|scope| match scope {
-            Scope::Dataset(id) => Some(*id),
-            Scope::Agency(_) => None,
-        });
-        let ruled: BTreeSet<EntityId> = ruled.collect();
-
-        let (shown, candidates): (String, BTreeSet<EntityId>) = match name {
-            DatasetName::Id(id) => (id.to_string(), [*id].into()),
-            DatasetName::Prefix(digits) => {
-                let fitting = ruled.iter().copied().filter(|id| id.to_string().starts_with(digits));
-                let stored = reader.beginning_with(digits, CANDIDATES_MAX);
-                (digits.clone(), fitting.chain(stored).collect())
-            }
-            DatasetName::Iri(iri) => {
-                let catalogues = reader.catalogues();
-                (
-                    iri.clone(),
-                    catalogues.iter().map(|catalogue| EntityId::of(&catalogue.id(), iri)).collect(),
-                )
-            }
-        };
+        let with_rule = datasets_with_rule(&self.replicas.rules());
+        let (typed_name, candidates) = self.candidates_for(name, &with_rule);
 
         let mut ranked = Vec::new();
         for id in candidates {
-            let rank = match reader.newest(&id)?.map(|record| record.kind()) {
-                _ if prefers_rule && ruled.contains(&id) => 0,
+            let has_rule = with_rule.contains(&id);
+            let preference = match self.index.reader().newest(&id)?.map(|record| record.kind()) {
+                _ if prefers_rule && has_rule => Preference::HasRule,
                 Some(RecordKind::Dataset | RecordKind::DataService | RecordKind::DatasetSeries) => {
-                    1
+                    Preference::Published
                 }
-                Some(RecordKind::Withdrawal) => 2,
-                _ if ruled.contains(&id) => 2,
+                Some(RecordKind::Withdrawal) => Preference::Gone,
+                _ if has_rule => Preference::Gone,
                 _ => continue,
             };
-            ranked.push((rank, id));
+            ranked.push((preference, id));
         }
 
-        let best = ranked.iter().map(|(rank, _)| *rank).min();
-        let ids = ranked.iter().filter(|(rank, _)| Some(*rank) == best).map(|(_, id)| *id);
-        let ids: Vec<EntityId> = ids.take(CANDIDATES_MAX).collect();
+        let best = ranked.iter().map(|(preference, _)| *preference).min();
+        ranked.retain(|(preference, _)| Some(*preference) == best);
+        let ids: Vec<EntityId> = ranked.iter().map(|(_, id)| *id).take(CANDIDATES_MAX).collect();
         match ids.as_slice() {
-            [] => Err(IndexError::NotFound(shown)),
+            [] => Err(IndexError::NotFound(typed_name)),
             [only] => Ok(*only),
-            _ => Err(IndexError::Ambiguous { name: shown, ids }),
+            _ => Err(IndexError::Ambiguous { name: typed_name, ids }),
+        }
+    }
+
+    /// Returns a name as text, and the ids that it may mean.
+    fn candidates_for(
+        &self,
+        name: &DatasetName,
+        with_rule: &BTreeSet<EntityId>,
+    ) -> (String, BTreeSet<EntityId>) {
+        let reader = self.index.reader();
+        match name {
+            DatasetName::Id(id) => (id.to_string(), [*id].into()),
+            DatasetName::Prefix(digits) => {
+                let ruled =
+                    with_rule.iter().copied().filter(|id| id.to_string().starts_with(digits));
+                let stored = reader.beginning_with(digits, CANDIDATES_MAX);
+                (digits.clone(), ruled.chain(stored).collect())
+            }
+            DatasetName::Iri(iri) => {
+                // Any agency may have published the IRI.
+                let catalogues = reader.catalogues();
+                let ids = catalogues.iter().map(|catalogue| EntityId::of(&catalogue.id(), iri));
+                (iri.clone(), ids.collect())
+            }
         }
     }
 
@@ -222,20 +251,23 @@ impl ReplicaReporter<'_> {
     fn warnings(
         &self,
         rules: &Rules,
-        (scope, publisher): (Scope, Option<AgencyId>),
+        scope: Scope,
+        publisher: Option<AgencyId>,
         rule: Option<Rule>,
     ) -> Vec<Words> {
         let is_pin = rule == Some(Rule::Pin);
-        let contrary = if is_pin { &rules.exclusions } else { &rules.pins };
-        let is_overridden = |agency: AgencyId| {
-            contrary.iter().any(|other| {
-                matches!(other, Scope::Dataset(id) if self.index.reader().agency_of(id) == Some(agency))
+        let opposite_rules = if is_pin { &rules.exclusions } else { &rules.pins };
+        let has_dataset_with_opposite_rule = |agency: AgencyId| {
+            opposite_rules.iter().any(|ruled| {
+                matches!(ruled, Scope::Dataset(id) if self.index.reader().agency_of(id) == Some(agency))
             })
         };
         let is_publisher_excluded =
             publisher.is_some_and(|agency| rules.exclusions.contains(&Scope::Agency(agency)));
-        let of_scope = match scope {
-            Scope::Agency(agency) if rule.is_some() && is_overridden(agency) => Some(DATASET_RULES),
+        let scope_warning = match scope {
+            Scope::Agency(agency) if rule.is_some() && has_dataset_with_opposite_rule(agency) => {
+                Some(DATASET_RULES)
+            }
             Scope::Dataset(id) if rule != Some(Rule::Exclude) && self.index.hidden().hides(&id) => {
                 Some(HIDDEN)
             }
@@ -247,9 +279,17 @@ impl ReplicaReporter<'_> {
         if is_pin && rules.room_bytes == 0 {
             warnings.push(NO_ROOM);
         }
-        warnings.extend(of_scope);
+        warnings.extend(scope_warning);
         warnings
     }
+}
+
+/// Returns whether the bytes of an excluded copy are still held, for another dataset.
+fn holds_same_bytes(remaining: &[HeldCopy], excluded: &[HeldCopy], scope: Scope) -> bool {
+    let files: BTreeSet<_> = excluded.iter().map(|copy| copy.key.file).collect();
+    remaining
+        .iter()
+        .any(|copy| files.contains(&copy.key.file) && scope != Scope::Agency(copy.key.agency))
 }
 
 impl RulePlan {
@@ -264,23 +304,17 @@ impl RulePlan {
         replicas.set_rule(scope, self.rule).await?;
 
         let remaining = replicas.copies();
-        let keys: BTreeSet<_> = remaining.iter().map(|copy| copy.key).collect();
+        let remaining_keys: BTreeSet<_> = remaining.iter().map(|copy| copy.key).collect();
         let deleted: Vec<&HeldCopy> =
-            affected.iter().filter(|file| !keys.contains(&file.key)).collect();
-        if self.rule == Some(Rule::Exclude) {
-            let files: BTreeSet<_> = affected.iter().map(|copy| copy.key.file).collect();
-            let is_held_for_other = remaining.iter().any(|copy| {
-                files.contains(&copy.key.file) && scope != Scope::Agency(copy.key.agency)
-            });
-            if is_held_for_other {
-                self.warnings.push(SAME_BYTES);
-            }
+            affected.iter().filter(|copy| !remaining_keys.contains(&copy.key)).collect();
+        if self.rule == Some(Rule::Exclude) && holds_same_bytes(&remaining, &affected, scope) {
+            self.warnings.push(SAME_BYTES);
         }
 
         let mut report = ReplicaRuleReport::default();
         report.subject = self.subject;
-        report.rule = self.rule.and_then(word);
-        report.previous = self.previous.and_then(word);
+        report.rule = self.rule.and_then(api_name);
+        report.previous = self.previous.and_then(api_name);
         report.deleted_files = count(deleted.len());
         report.deleted_bytes = deleted.iter().fold(0, |sum, copy| copy.bytes.saturating_add(sum));
         report.warnings =
