@@ -176,8 +176,8 @@ impl Access {
     pub fn authenticate(&self, headers: &HeaderMap) -> ApiResult<TokenHolder> {
         let token = bearer_token(headers)?;
         self.holder(&hash(token)).ok_or_else(|| {
-            if let Some(limited) = self.dataset_token(headers) {
-                return only_for_dataset(&limited);
+            if let Some(dataset_token) = self.dataset_token(headers) {
+                return only_for_dataset(&dataset_token);
             }
             if self.inner.tokens.has_disabled(&hash(token)) {
                 let detail = "the token is disabled, because the node has gone back in time";
@@ -230,19 +230,27 @@ pub(crate) fn is_forwarded(headers: &HeaderMap) -> bool {
 /// Returns the client's address in a request from a trusted proxy: the last one in `X-Forwarded-For`
 /// that is not a trusted proxy, or the first if all are. The client may have forged earlier ones.
 pub(crate) fn reported_client_ip(headers: &HeaderMap, proxies: &Networks) -> Option<IpAddr> {
+    // Each proxy appends its peer's address, and the client may have forged the earliest ones. So the
+    // list is read backwards, as far as the first address that is not a trusted proxy.
     let lines = headers.get_all("x-forwarded-for").iter().rev();
+    let entries = lines.flat_map(|line| line.as_bytes().rsplit(|byte| *byte == b','));
+
     let mut client = None;
-    for entry in lines.flat_map(|line| line.as_bytes().rsplit(|byte| *byte == b',')) {
-        let entry = str::from_utf8(entry).ok()?.trim();
-        // Some proxies, such as Microsoft's, add the client's port.
-        let with_port = || entry.parse().map(|address: SocketAddr| address.ip());
-        let address = entry.parse().or_else(|_| with_port()).ok()?;
+    for entry in entries {
+        let address = parse_forwarded_address(entry)?;
         client = Some(address);
         if !proxies.contains(address) {
             break;
         }
     }
     client
+}
+
+fn parse_forwarded_address(entry: &[u8]) -> Option<IpAddr> {
+    let entry = str::from_utf8(entry).ok()?.trim();
+    // Some proxies, such as Microsoft's, add the client's port.
+    let with_port = || entry.parse().map(|address: SocketAddr| address.ip());
+    entry.parse().or_else(|_| with_port()).ok()
 }
 
 /// Returns the error for any other use of a token for one dataset.
@@ -274,14 +282,11 @@ fn bearer_token(headers: &HeaderMap) -> ApiResult<&str> {
 }
 
 pub(crate) fn without_port(host: &str) -> &str {
-    match host.rsplit_once(':') {
-        Some((name, port))
-            if port.bytes().all(|byte| byte.is_ascii_digit()) && !name.ends_with(':') =>
-        {
-            name
-        }
-        _ => host,
-    }
+    let Some((name, port)) = host.rsplit_once(':') else { return host };
+    let is_number = port.bytes().all(|byte| byte.is_ascii_digit());
+    // The last digit of `::1` is not a port.
+    let is_bare_ipv6 = name.ends_with(':');
+    if is_number && !is_bare_ipv6 { name } else { host }
 }
 
 /// Returns the hash that identifies a token.

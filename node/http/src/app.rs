@@ -169,7 +169,7 @@ impl App {
         }))
     }
 
-    fn changed(self, change: impl FnOnce(&mut AppState)) -> Self {
+    fn with_state_change(self, change: impl FnOnce(&mut AppState)) -> Self {
         let mut state = AppState::clone(&self);
         change(&mut state);
         Self(Erased::new(state))
@@ -178,7 +178,7 @@ impl App {
     /// Lets staff change the agency's details in the web UI.
     #[must_use]
     pub fn with_own_details(self, own_details: OwnDetails) -> Self {
-        self.changed(|state| state.own_details = Some(own_details))
+        self.with_state_change(|state| state.own_details = Some(own_details))
     }
 
     /// Returns the site, with the details that were saved in the web UI.
@@ -190,7 +190,7 @@ impl App {
     /// Enables single sign-on, if there is an identity provider.
     #[must_use]
     pub fn with_oidc(self, provider: Option<Provider>) -> Self {
-        self.changed(|state| state.oidc = provider.map(Arc::new))
+        self.with_state_change(|state| state.oidc = provider.map(Arc::new))
     }
 
     /// Returns the sign-in sessions, for [`Self::with_sign_ins`].
@@ -202,25 +202,25 @@ impl App {
     #[must_use]
     pub fn with_sign_ins(self, sign_ins: Option<SignIns>) -> Self {
         let Some(SignIns(sessions)) = sign_ins else { return self };
-        self.changed(|state| state.sessions = sessions)
+        self.with_state_change(|state| state.sessions = sessions)
     }
 
     /// Sets the agency's branding and its own pages in the web UI.
     #[must_use]
     pub fn with_site(self, site: Site) -> Self {
-        self.changed(|state| state.site = Arc::new(site))
+        self.with_state_change(|state| state.site = Arc::new(site))
     }
 
     /// Enables imports from URLs and the harvesting of sources.
     #[must_use]
     pub fn with_scheduler(self, scheduler: Scheduler) -> Self {
-        self.changed(|state| state.scheduler = Some(scheduler))
+        self.with_state_change(|state| state.scheduler = Some(scheduler))
     }
 
     /// Includes the data folder in the health checks.
     #[must_use]
     pub fn with_data_folder(self, folder: DataFolder) -> Self {
-        self.changed(|state| {
+        self.with_state_change(|state| {
             state.problems = ProblemTracker::open(&folder);
             state.folder = folder;
         })
@@ -230,7 +230,7 @@ impl App {
     #[doc(hidden)]
     #[must_use]
     pub fn reporting_on(self, config: &FullConfig) -> Self {
-        self.changed(|state| {
+        self.with_state_change(|state| {
             state.disk = Some(DiskMeter::new(&config.base.data, config.disk_limits()));
             state.setting_faults = config.faults();
         })
@@ -241,19 +241,19 @@ impl App {
     #[must_use]
     pub fn with_task_monitor(self, monitor: TaskMonitor) -> Self {
         self.access.audit_log().report_to(monitor.clone());
-        self.changed(|state| state.task_monitor = monitor)
+        self.with_state_change(|state| state.task_monitor = monitor)
     }
 
     /// Accepts WebSocket connections from peers and passes them to the network.
     #[must_use]
     pub fn with_inbound_peers(self, inbound_peers: mpsc::Sender<Call>) -> Self {
-        self.changed(|state| state.inbound_peers = Some(inbound_peers))
+        self.with_state_change(|state| state.inbound_peers = Some(inbound_peers))
     }
 
     /// Enables serving other agencies' files from the cache.
     #[must_use]
     pub fn with_file_cache(self, file_cache: FileCache) -> Self {
-        self.changed(|state| state.file_cache = Some(file_cache))
+        self.with_state_change(|state| state.file_cache = Some(file_cache))
             .with_combined_settings(CombinedSettings::default())
     }
 
@@ -263,14 +263,14 @@ impl App {
         let index = self.index.clone();
         let stop = self.stop.clone();
         let files = EditionFiles::new(self.publisher.clone(), self.file_cache.clone());
-        self.changed(|state| state.tables = Tables::new(index, files, settings, stop))
+        self.with_state_change(|state| state.tables = Tables::new(index, files, settings, stop))
     }
 
     /// Sets the limits of SQL, and the operator's population table.
     #[doc(hidden)]
     #[must_use]
     pub fn with_analysis(self, sql: SqlSettings, population: PopulationTable) -> Self {
-        self.changed(|state| (state.sql, state.population) = (sql, population))
+        self.with_state_change(|state| (state.sql, state.population) = (sql, population))
     }
 
     /// Returns the service that builds combined tables.
@@ -281,37 +281,37 @@ impl App {
     /// Enables the reports on replicas, and the operator's pins and exclusions.
     #[must_use]
     pub fn with_replicas(self, replicas: Replicas) -> Self {
-        self.changed(|state| state.replicas = Some(replicas))
+        self.with_state_change(|state| state.replicas = Some(replicas))
     }
 
     /// Enables the checking of this agency's links.
     #[must_use]
     pub fn with_links(self, links: Links) -> Self {
-        self.changed(|state| state.links = Some(links))
+        self.with_state_change(|state| state.links = Some(links))
     }
 
     /// Accepts submissions from the public.
     #[must_use]
     pub fn with_inbox(self, inbox: Inbox) -> Self {
-        self.changed(|state| state.inbox = Some(inbox))
+        self.with_state_change(|state| state.inbox = Some(inbox))
     }
 
     /// Sets the counter that records how data is used.
     #[must_use]
     pub fn with_usage_counter(self, usage_counter: Option<UsageCounter>) -> Self {
-        self.changed(|state| state.usage_counter = usage_counter)
+        self.with_state_change(|state| state.usage_counter = usage_counter)
     }
 
     /// Enables the council's endpoints and pages, including motions and votes.
     #[must_use]
     pub fn with_council(self, council: Council) -> Self {
-        self.changed(|state| state.council = Some(council))
+        self.with_state_change(|state| state.council = Some(council))
     }
 
     /// Lists pending withdrawals in the web UI, where staff confirm or cancel them.
     #[must_use]
     pub fn with_withdrawals(self, withdrawals: Withdrawals) -> Self {
-        self.changed(|state| state.withdrawals = Some(withdrawals))
+        self.with_state_change(|state| state.withdrawals = Some(withdrawals))
     }
 
     /// Returns all notifications: problems, motions and applications.

@@ -131,7 +131,7 @@ pub(crate) struct Activity {
     /// The number of [`Paced`] responses that are being sent.
     paced: AtomicUsize,
     /// The time of the last progress, in milliseconds after `begun`.
-    served_at: AtomicU64,
+    progress_at_millis: AtomicU64,
     /// Closes the connection when it is cancelled.
     end: CancellationToken,
 }
@@ -144,7 +144,7 @@ pub(crate) struct ActivityGuard {
 
 impl Drop for ActivityGuard {
     fn drop(&mut self) {
-        self.activity.serve();
+        self.activity.record_progress();
         (self.counter)(&self.activity).fetch_sub(1, Ordering::Relaxed);
     }
 }
@@ -157,7 +157,7 @@ impl Activity {
             working: AtomicUsize::new(0),
             waiting: AtomicUsize::new(0),
             paced: AtomicUsize::new(0),
-            served_at: AtomicU64::new(0),
+            progress_at_millis: AtomicU64::new(0),
             end: CancellationToken::new(),
         }
     }
@@ -183,9 +183,9 @@ impl Activity {
     }
 
     /// Records progress, which restarts the idle timeout.
-    fn serve(&self) {
+    fn record_progress(&self) {
         let at = u64::try_from(self.begun.elapsed().as_millis()).unwrap_or(u64::MAX);
-        self.served_at.store(at, Ordering::Relaxed);
+        self.progress_at_millis.store(at, Ordering::Relaxed);
     }
 
     /// Returns the time since which the connection has been idle, or `None` while the node is
@@ -193,8 +193,9 @@ impl Activity {
     fn idle_since(&self) -> Option<Instant> {
         let working = self.working.load(Ordering::Relaxed);
         let waiting = self.waiting.load(Ordering::Relaxed);
-        let served_at = Duration::from_millis(self.served_at.load(Ordering::Relaxed));
-        (working <= waiting).then(|| self.begun + served_at)
+        let progress_at_millis =
+            Duration::from_millis(self.progress_at_millis.load(Ordering::Relaxed));
+        (working <= waiting).then(|| self.begun + progress_at_millis)
     }
 }
 
@@ -225,9 +226,9 @@ impl OpenConnections {
         Some(number)
     }
 
-    /// Closes the connection that has been idle longest, among those that `may` selects.
-    fn evict_idlest(&mut self, may: impl Fn(&Activity) -> bool) -> Option<()> {
-        let waiting = self.connections.iter().filter(|(_, open)| may(open));
+    /// Closes the connection that has been idle longest, among those that `is_candidate` selects.
+    fn evict_idlest(&mut self, is_candidate: impl Fn(&Activity) -> bool) -> Option<()> {
+        let waiting = self.connections.iter().filter(|(_, open)| is_candidate(open));
         let waiting = waiting.filter_map(|(number, open)| Some((open.idle_since()?, *number)));
         let (_, longest) = waiting.min()?;
         self.connections.remove(&longest)?.end.cancel();
@@ -310,6 +311,8 @@ impl<S> Connection<S> {
         if self.ended.as_mut().poll(context).is_ready() {
             return Err(io::ErrorKind::ConnectionAborted.into());
         }
+
+        // Progress does not move the timer, so it is checked and set again when it fires.
         while self.idle_timer.as_mut().poll(context).is_ready() {
             let until = match self.activity.idle_since() {
                 Some(since) if since.elapsed() >= WAIT_MAX => {
@@ -324,20 +327,27 @@ impl<S> Connection<S> {
     }
 
     /// Records the outcome of a write, and fails if the client is too slow.
-    fn written(
+    fn record_write(
         &mut self,
         context: &mut Context<'_>,
         written: Poll<io::Result<usize>>,
     ) -> Poll<io::Result<usize>> {
-        if self.activity.paced.load(Ordering::Relaxed) == 0 {
-            self.lag = Lag::default();
-        } else if let Poll::Ready(Ok(bytes)) = &written {
-            self.lag.advance(*bytes, Instant::now());
-        } else if written.is_pending() && self.lag.block(Instant::now()) {
-            return Poll::Ready(Err(io::ErrorKind::TimedOut.into()));
+        // A paced response ends if its client falls too far behind the minimum rate.
+        let is_paced = self.activity.paced.load(Ordering::Relaxed) > 0;
+        match &written {
+            _ if !is_paced => self.lag = Lag::default(),
+            Poll::Ready(Ok(bytes)) => self.lag.advance(*bytes, Instant::now()),
+            Poll::Ready(Err(_)) => {}
+            Poll::Pending => {
+                let is_too_far_behind = self.lag.block(Instant::now());
+                if is_too_far_behind {
+                    return Poll::Ready(Err(io::ErrorKind::TimedOut.into()));
+                }
+            }
         }
+
         if written.is_ready() {
-            self.activity.serve();
+            self.activity.record_progress();
             return written;
         }
         match self.check_alive(context) {
@@ -369,7 +379,7 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for Connection<S> {
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
         let written = Pin::new(&mut self.stream).poll_write(context, bytes);
-        self.written(context, written)
+        self.record_write(context, written)
     }
 
     fn poll_flush(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<io::Result<()>> {
@@ -386,7 +396,7 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for Connection<S> {
         slices: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
         let written = Pin::new(&mut self.stream).poll_write_vectored(context, slices);
-        self.written(context, written)
+        self.record_write(context, written)
     }
 
     fn is_write_vectored(&self) -> bool {

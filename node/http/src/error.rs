@@ -436,7 +436,7 @@ impl From<PublishError> for ApiError {
                 let hint = "nothing was shared; review `findings`, and repeat with --force \
                             (?anyway=true) to share the file regardless";
                 let findings =
-                    findings.iter().map(|finding| sensitive(finding, language)).collect();
+                    findings.iter().map(|finding| privacy_finding(finding, language)).collect();
                 Self::new(Kind::Faulty, detail, hint).with_findings(findings)
             }
             PublishError::FileName(_) => Self::bad_request(
@@ -558,16 +558,16 @@ impl From<UploadError> for ApiError {
 }
 
 /// Converts a privacy finding in a file to an API finding.
-fn sensitive(found: &dela_tables::Finding, language: Language) -> Finding {
+fn privacy_finding(finding: &dela_tables::Finding, language: Language) -> Finding {
     Finding {
         severity: Severity::Error,
         rule: "file-content".to_owned(),
-        subject: found.column.clone().unwrap_or_default(),
+        subject: finding.column.clone().unwrap_or_default(),
         path: None,
         line: None,
-        message: in_language(&found.message, language),
+        message: in_language(&finding.message, language),
         why: String::new(),
-        remedy: in_language(&found.remedy, language),
+        remedy: in_language(&finding.remedy, language),
     }
 }
 
@@ -624,17 +624,19 @@ pub(crate) async fn explain(request: Request, next: Next) -> Response {
     let method = request.method().clone();
     let response = next.run(request).await;
     let status = response.status();
-    if !(status.is_client_error() || status.is_server_error()) || is_explained(&response) {
+    let is_error = status.is_client_error() || status.is_server_error();
+    if !is_error || is_explained(&response) {
         return response;
     }
 
-    let mut refusal = Kind::of_status(status);
+    let mut error = Kind::of_status(status);
     if matches!(status, StatusCode::NOT_FOUND | StatusCode::METHOD_NOT_ALLOWED) {
-        let shown: String = path.chars().take(200).collect();
-        refusal.problem.detail = format!("{}: {method} {shown}", refusal.problem.detail);
+        let short_path: String = path.chars().take(200).collect();
+        error.problem.detail = format!("{}: {method} {short_path}", error.problem.detail);
     }
 
-    let mut explained = refusal.into_response();
+    // The other headers are kept, such as `Allow`.
+    let mut explained = error.into_response();
     for (name, value) in response.headers() {
         if name != CONTENT_TYPE && name != axum::http::header::CONTENT_LENGTH {
             explained.headers_mut().insert(name, value.clone());

@@ -25,8 +25,8 @@ pub fn http_query(data: &[u8]) {
 
     let headers = HeaderMap::new();
     if let Ok(parameters) = Parameters::read(text) {
-        let mut taken = parameters.clone();
-        if let Ok(request) = search_request(&mut taken) {
+        let mut unread = parameters.clone();
+        if let Ok(request) = search_request(&mut unread) {
             assert!((1..=lists::LIMIT_MAX).contains(&request.limit));
             // An unknown parameter is rejected and never ignored.
             let known = form_urlencoded::parse(data).all(|(name, value)| {
@@ -34,12 +34,12 @@ pub fn http_query(data: &[u8]) {
                 let mut terms = Term::FACETS.into_iter().chain(Term::BESIDE);
                 value.is_empty() || names.contains(&&*name) || terms.any(|term| term.name() == name)
             });
-            assert_eq!(taken.finish().is_ok(), known);
+            assert_eq!(unread.finish().is_ok(), known);
         }
 
-        let mut taken = parameters.clone();
-        drop((taken.flag("dry_run"), taken.flag("allow_shrink")));
-        if let Ok((_, Some(base))) = imports::format_and_base(&mut taken, &headers) {
+        let mut unread = parameters.clone();
+        drop((unread.flag("dry_run"), unread.flag("allow_shrink")));
+        if let Ok((_, Some(base))) = imports::format_and_base(&mut unread, &headers) {
             assert!(oxiri::Iri::parse(base).is_ok());
         }
         drop(rdf::chosen(&mut parameters.clone(), &headers));

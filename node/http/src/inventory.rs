@@ -96,32 +96,26 @@ fn workbook(rows: &[Vec<String>], language: Language) -> Result<Vec<u8>, XlsxErr
     datasets.set_name(DATASETS_SHEET.text(language))?.set_freeze_panes(1, 1)?;
     lists.set_name(lists_name)?;
 
-    let mut list = 0_u16;
-    for (place, column) in (0_u16..).zip(&columns) {
-        datasets.set_column_format(place, &text)?.set_column_width(place, 32)?;
-        datasets.write_string_with_format(0, place, column.name, &bold)?;
+    let mut list_index = 0_u16;
+    for (index, column) in (0_u16..).zip(&columns) {
+        datasets.set_column_format(index, &text)?.set_column_width(index, 32)?;
+        datasets.write_string_with_format(0, index, column.name, &bold)?;
         if column.choices.is_empty() {
             continue;
         }
 
-        lists.set_column_width(list, 40)?.write_string_with_format(0, list, column.name, &bold)?;
-        for (row, choice) in (1_u32..).zip(&column.choices) {
-            lists.write_string_with_format(row, list, choice, &text)?;
-        }
-
-        let letter = column_number_to_name(list);
-        let last = column.choices.len() + 1;
-        let range = Formula::new(format!("={lists_name}!${letter}$2:${letter}${last}"));
+        let choice_cells = write_choices(&mut lists, lists_name, list_index, column)?;
+        list_index += 1;
         // The list only suggests: a cell may have several values, or a URL.
-        let suggestions = DataValidation::new().allow_list_formula(range).show_error_message(false);
+        let suggestions =
+            DataValidation::new().allow_list_formula(choice_cells).show_error_message(false);
         let last_row = u32::try_from(ROWS_MAX).unwrap_or(u32::MAX);
-        datasets.add_data_validation(1, place, last_row, place, &suggestions)?;
-        list += 1;
+        datasets.add_data_validation(1, index, last_row, index, &suggestions)?;
     }
 
     for (row, cells) in (1_u32..).zip(rows) {
-        for (place, cell) in (0_u16..).zip(cells).filter(|(_, cell)| !cell.is_empty()) {
-            datasets.write_string_with_format(row, place, cell, &text)?;
+        for (index, cell) in (0_u16..).zip(cells).filter(|(_, cell)| !cell.is_empty()) {
+            datasets.write_string_with_format(row, index, cell, &text)?;
         }
     }
 
@@ -130,6 +124,26 @@ fn workbook(rows: &[Vec<String>], language: Language) -> Result<Vec<u8>, XlsxErr
     workbook.push_worksheet(instructions(&columns, language)?);
     workbook.push_worksheet(lists);
     workbook.save_to_buffer()
+}
+
+/// Writes a column's choices into the column `index` of a sheet, and returns a reference to them.
+fn write_choices(
+    sheet: &mut Worksheet,
+    sheet_name: &str,
+    index: u16,
+    column: &TemplateColumn,
+) -> Result<Formula, XlsxError> {
+    let text = text_format();
+    let bold = text_format().set_bold();
+    sheet.set_column_width(index, 40)?.write_string_with_format(0, index, column.name, &bold)?;
+    for (row, choice) in (1_u32..).zip(&column.choices) {
+        sheet.write_string_with_format(row, index, choice, &text)?;
+    }
+
+    // Row numbers in a formula start at 1, and the heading comes first.
+    let letter = column_number_to_name(index);
+    let last_row = column.choices.len() + 1;
+    Ok(Formula::new(format!("={sheet_name}!${letter}$2:${letter}${last_row}")))
 }
 
 fn instructions(columns: &[TemplateColumn], language: Language) -> Result<Worksheet, XlsxError> {

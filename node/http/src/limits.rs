@@ -45,7 +45,7 @@ impl Client {
 #[derive(Debug)]
 pub(crate) struct ConcurrencyLimit {
     all: Arc<Semaphore>,
-    each: u32,
+    per_client: u32,
     clients: Arc<Shares>,
 }
 
@@ -72,7 +72,7 @@ impl Drop for Registration {
 /// An amount of a limited resource, which is released when this is dropped.
 #[derive(Debug)]
 pub(crate) struct Permit {
-    own: OwnedSemaphorePermit,
+    client_share: OwnedSemaphorePermit,
     /// The permit of the global limit, which applies only to anonymous clients.
     all: Option<OwnedSemaphorePermit>,
     _registration: Registration,
@@ -81,7 +81,7 @@ pub(crate) struct Permit {
 impl Permit {
     /// Merges another permit of the same client into this one.
     pub(crate) fn merge(&mut self, other: Self) {
-        self.own.merge(other.own);
+        self.client_share.merge(other.client_share);
         if let (Some(all), Some(other)) = (&mut self.all, other.all) {
             all.merge(other);
         }
@@ -89,10 +89,10 @@ impl Permit {
 }
 
 impl ConcurrencyLimit {
-    /// Creates a limit of `all` units in total, and `each` units per client.
-    pub(crate) fn new(all: u32, each: u32) -> Self {
+    /// Creates a limit of `all` units in total, and `per_client` units per client.
+    pub(crate) fn new(all: u32, per_client: u32) -> Self {
         let all = Arc::new(Semaphore::new(usize::try_from(all).unwrap_or(usize::MAX)));
-        Self { all, each, clients: Arc::default() }
+        Self { all, per_client, clients: Arc::default() }
     }
 
     /// Returns a client's semaphore, and creates it if necessary.
@@ -102,7 +102,8 @@ impl ConcurrencyLimit {
         if let Some(share) = clients.get(&client).and_then(Weak::upgrade) {
             return (registration, share);
         }
-        let share = Arc::new(Semaphore::new(usize::try_from(self.each).unwrap_or(usize::MAX)));
+        let share =
+            Arc::new(Semaphore::new(usize::try_from(self.per_client).unwrap_or(usize::MAX)));
         clients.insert(client, Arc::downgrade(&share));
         (registration, share)
     }
@@ -111,25 +112,25 @@ impl ConcurrencyLimit {
     pub(crate) async fn wait(&self, client: Client) -> Option<Permit> {
         // The client's own permit comes first, so that one client cannot fill the global queue.
         let (registration, share) = self.share(client);
-        let own = share.acquire_owned().await.ok()?;
+        let client_share = share.acquire_owned().await.ok()?;
         if client == Client::Agency {
-            return Some(Permit { own, all: None, _registration: registration });
+            return Some(Permit { client_share, all: None, _registration: registration });
         }
         let all = Arc::clone(&self.all).acquire_owned().await.ok()?;
-        Some(Permit { own, all: Some(all), _registration: registration })
+        Some(Permit { client_share, all: Some(all), _registration: registration })
     }
 
     /// Takes `amount` units if they are available now. A request for more than a client's limit
     /// takes the whole limit.
     pub(crate) fn take(&self, client: Client, amount: usize) -> Option<Permit> {
-        let amount = u32::try_from(amount).unwrap_or(u32::MAX).min(self.each);
+        let amount = u32::try_from(amount).unwrap_or(u32::MAX).min(self.per_client);
         let (registration, share) = self.share(client);
-        let own = share.try_acquire_many_owned(amount).ok()?;
+        let client_share = share.try_acquire_many_owned(amount).ok()?;
         if client == Client::Agency {
-            return Some(Permit { own, all: None, _registration: registration });
+            return Some(Permit { client_share, all: None, _registration: registration });
         }
         let all = Arc::clone(&self.all).try_acquire_many_owned(amount).ok()?;
-        Some(Permit { own, all: Some(all), _registration: registration })
+        Some(Permit { client_share, all: Some(all), _registration: registration })
     }
 }
 
@@ -224,13 +225,13 @@ impl RequestContext {
     }
 }
 
-/// Waits for a permit of the limit that `of` selects. Returns `None` outside a request, where no
+/// Waits for a permit of the limit that `select_limit` returns. Returns `None` outside a request, where no
 /// limit applies.
 pub(crate) async fn acquire_permit(
-    of: impl Fn(&Limits) -> &ConcurrencyLimit,
+    select_limit: impl Fn(&Limits) -> &ConcurrencyLimit,
 ) -> ApiResult<Option<Permit>> {
     let Some(context) = RequestContext::here() else { return Ok(None) };
-    let waiting = of(&context.limits).wait(context.client);
+    let waiting = select_limit(&context.limits).wait(context.client);
     let permit = tokio::time::timeout(PERMIT_TIMEOUT, waiting).await;
     permit.map_err(|_| busy("the node is busy with other requests"))
 }

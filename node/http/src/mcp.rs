@@ -75,7 +75,7 @@ pub(crate) async fn post(app: App, request: Request) -> ApiResult<Response> {
     let sessions = Arc::new(NeverSessionManager::default());
     let service = StreamableHttpService::new(move || Ok(server.clone()), sessions, config);
     let response = Box::pin(service.handle(Request::from_parts(parts, Body::from(message)))).await;
-    explain(response.map(Body::new)).await
+    convert_error(response.map(Body::new)).await
 }
 
 async fn read_message(parts: &Parts, body: Body) -> ApiResult<Bytes> {
@@ -99,7 +99,7 @@ async fn read_message(parts: &Parts, body: Body) -> ApiResult<Bytes> {
 
 /// Keeps rmcp's JSON-RPC errors, which clients need in order to negotiate a revision, and converts
 /// its plain-text errors to problems.
-async fn explain(mut response: Response) -> ApiResult<Response> {
+async fn convert_error(mut response: Response) -> ApiResult<Response> {
     if media_type(response.headers()) == Some(JSON) {
         response.extensions_mut().insert(SelfExplained);
     } else if response.status() == StatusCode::BAD_REQUEST {

@@ -19,35 +19,36 @@ use crate::response::conditional::{ConditionalRequest, Version};
 /// Chooses a format from the `Accept` header: an RDF format, or `None` for HTML.
 ///
 /// Of types with equal quality, the first is chosen. A client that accepts any type gets
-/// `anything`.
-pub fn negotiate(headers: &HeaderMap, anything: Option<Format>) -> ApiResult<Option<Format>> {
-    negotiate_among(headers, anything, &Format::ALL)
+/// `default_format`.
+pub fn negotiate(headers: &HeaderMap, default_format: Option<Format>) -> ApiResult<Option<Format>> {
+    negotiate_among(headers, default_format, &Format::ALL)
 }
 
 /// Like [`negotiate`], but chooses only among `offered`.
 pub(crate) fn negotiate_among(
     headers: &HeaderMap,
-    anything: Option<Format>,
+    default_format: Option<Format>,
     offered: &[Format],
 ) -> ApiResult<Option<Format>> {
-    let Some(accept) = headers.get(ACCEPT) else { return Ok(anything) };
+    let Some(accept) = headers.get(ACCEPT) else { return Ok(default_format) };
     let accept = accept.to_str().unwrap_or_default();
 
     let mut best: Option<(u16, Option<Format>)> = None;
     for range in accept.split(',') {
         let mut parts = range.split(';').map(str::trim);
         let media = parts.next().unwrap_or_default().to_ascii_lowercase();
-        let quality = parts.find_map(|part| part.strip_prefix("q=")).map_or(1000, thousandths);
+        let quality =
+            parts.find_map(|part| part.strip_prefix("q=")).map_or(1000, quality_in_thousandths);
+        // Without a default format, the client is taken for a browser, and `None` stands for HTML.
+        let offers_html = default_format.is_none();
         let wanted = match media.as_str() {
-            "text/html" | "application/xhtml+xml" | "text/*" if anything.is_none() => None,
-            "*/*" => anything,
+            "text/html" | "application/xhtml+xml" | "text/*" if offers_html => None,
+            "*/*" => default_format,
             "text/*" => Some(Format::Turtle),
-            "application/*" => anything.or(Some(Format::RdfXml)),
+            "application/*" => default_format.or(Some(Format::RdfXml)),
             other => match Format::from_media_type(other) {
                 // Browsers accept generic XML too, which must not select RDF/XML.
-                Some(Format::RdfXml) if other != "application/rdf+xml" && anything.is_none() => {
-                    continue;
-                }
+                Some(Format::RdfXml) if offers_html && other != "application/rdf+xml" => continue,
                 Some(format) => Some(format),
                 None => continue,
             },
@@ -61,17 +62,17 @@ pub(crate) fn negotiate_among(
         }
     }
 
-    best.map(|(_, wanted)| wanted).ok_or_else(|| {
-        ApiError::new(
-            Kind::NotAcceptable,
-            format!("none of the accepted formats is available: {}", shown(accept)),
-            if offered.len() < Format::ALL.len() {
-                format!("use Accept to request one of {}", media_types(offered))
-            } else {
-                HINT_ANSWER_FORMATS.to_owned()
-            },
-        )
-    })
+    best.map(|(_, wanted)| wanted).ok_or_else(|| not_acceptable(accept, offered))
+}
+
+fn not_acceptable(accept: &str, offered: &[Format]) -> ApiError {
+    let hint = if offered.len() < Format::ALL.len() {
+        format!("use Accept to request one of {}", media_types(offered))
+    } else {
+        HINT_ANSWER_FORMATS.to_owned()
+    };
+    let detail = format!("none of the accepted formats is available: {}", shown(accept));
+    ApiError::new(Kind::NotAcceptable, detail, hint)
 }
 
 fn media_types(formats: &[Format]) -> String {
@@ -79,7 +80,7 @@ fn media_types(formats: &[Format]) -> String {
 }
 
 /// Parses a quality value between 0 and 1 as thousandths. An invalid value counts as 0.
-fn thousandths(text: &str) -> u16 {
+fn quality_in_thousandths(text: &str) -> u16 {
     let quality: f32 = text.trim().parse().unwrap_or(0.0);
     #[expect(
         clippy::cast_possible_truncation,
@@ -126,8 +127,8 @@ pub async fn catalogue(
     let context = RequestContext::here();
     blocking_large(move || {
         let version = version_in(&app, &agency, "catalogue", (format, profile))?;
-        let shared = (&app.response_cache, context.as_ref());
-        version.answer_shared(&request, media_type(format), shared, || {
+        let shared_cache = (&app.response_cache, context.as_ref());
+        version.answer_shared(&request, media_type(format), shared_cache, || {
             let descriptions = app.index.descriptions(&agency)?;
             Ok(Document::of(&descriptions).in_profile(profile).write(format))
         })
@@ -191,10 +192,10 @@ pub async fn dataset(
 /// Returns the requested format and profile, and rejects any other parameter. `format` takes
 /// precedence over `Accept`.
 pub fn chosen(parameters: &mut Parameters, headers: &HeaderMap) -> ApiResult<(Format, Profile)> {
-    let named = parameters.one("format")?;
+    let format_name = parameters.one("format")?;
     let profile = profile(parameters)?;
     core::mem::take(parameters).finish()?;
-    let format = match named {
+    let format = match format_name {
         Some(name) => format_named(&name)?,
         None => negotiate(headers, Some(Format::RdfXml))?.unwrap_or(Format::RdfXml),
     };
@@ -205,10 +206,13 @@ pub fn chosen(parameters: &mut Parameters, headers: &HeaderMap) -> ApiResult<(Fo
 mod tests {
     use super::*;
 
-    fn negotiate_accept(accept: &str, anything: Option<Format>) -> Result<Option<Format>, u16> {
+    fn negotiate_accept(
+        accept: &str,
+        default_format: Option<Format>,
+    ) -> Result<Option<Format>, u16> {
         let mut headers = HeaderMap::new();
         headers.insert(ACCEPT, accept.parse().unwrap());
-        negotiate(&headers, anything).map_err(|refusal| refusal.problem.status)
+        negotiate(&headers, default_format).map_err(|refusal| refusal.problem.status)
     }
 
     /// The outcome of a negotiation that chooses no RDF format.

@@ -93,16 +93,16 @@ impl Parameters {
         Self::read_at_most(query, PARAMETERS_MAX)
     }
 
-    fn read_at_most(query: &str, most: usize) -> ApiResult<Self> {
+    fn read_at_most(query: &str, max: usize) -> ApiResult<Self> {
         let pairs = form_urlencoded::parse(query.as_bytes());
         // One pair beyond the limit is enough to detect that it is exceeded.
         let given: Vec<_> = pairs
-            .take(most + 1)
+            .take(max + 1)
             .map(|(name, value)| (name.into_owned(), value.into_owned()))
             .collect();
-        if given.len() > most {
+        if given.len() > max {
             return Err(ApiError::bad_request(
-                format!("the query has more than {most} parameters"),
+                format!("the query has more than {max} parameters"),
                 HINT_API,
             ));
         }
@@ -127,7 +127,7 @@ impl Parameters {
                 format!("{name} is given {} times", values.len()),
                 "give it once",
             );
-            return Err(error.because(parameter(name, ParameterFault::Repeated)));
+            return Err(error.because(parameter_cause(name, ParameterFault::Repeated)));
         }
         Ok(values.pop())
     }
@@ -143,7 +143,7 @@ impl Parameters {
                 format!("invalid value in {name}={}", shown(&text)),
                 format!("expected {expected}"),
             )
-            .because(parameter(name, ParameterFault::Invalid))
+            .because(parameter_cause(name, ParameterFault::Invalid))
         })
     }
 
@@ -157,13 +157,13 @@ impl Parameters {
         word(name, &text, words).map(Some)
     }
 
-    /// Returns the `limit` parameter, which must be between 1 and `most`.
-    pub fn limit(&mut self, default: usize, most: usize) -> ApiResult<usize> {
-        let expected = format!("a number from 1 to {most}");
-        let cause = || parameter("limit", ParameterFault::OutOfRange(most));
+    /// Returns the `limit` parameter, which must be between 1 and `max`.
+    pub fn limit(&mut self, default: usize, max: usize) -> ApiResult<usize> {
+        let expected = format!("a number from 1 to {max}");
+        let cause = || parameter_cause("limit", ParameterFault::OutOfRange(max));
         let limit = self.parsed("limit", &expected).map_err(|error| error.because(cause()))?;
         let limit: usize = limit.unwrap_or(default);
-        if limit == 0 || limit > most {
+        if limit == 0 || limit > max {
             return Err(ApiError::bad_request(
                 format!("limit={limit} is out of range"),
                 format!("expected {expected}"),
@@ -202,7 +202,7 @@ impl Parameters {
             format!("this path accepts {}", self.known.join(", "))
         };
         Err(ApiError::bad_request(format!("{} is not a parameter of this path", shown(name)), hint)
-            .because(parameter(name, ParameterFault::Unknown)))
+            .because(parameter_cause(name, ParameterFault::Unknown)))
     }
 }
 
@@ -216,27 +216,28 @@ pub fn word<T: Copy>(name: &str, text: &str, words: &[(&str, T)]) -> ApiResult<T
     let detail = format!("unknown value in {name}={}", shown(text));
     let hint = format!("expected one of {}", allowed.join(", "));
     Err(ApiError::bad_request(detail, hint)
-        .because(parameter(name, ParameterFault::NotOneOf(allowed))))
+        .because(parameter_cause(name, ParameterFault::NotOneOf(allowed))))
 }
 
 /// Parses a date, or a date and time, in the forms that harvesters send. The default time zone is
 /// UTC.
 pub fn moment(name: &str, text: &str) -> ApiResult<Timestamp> {
     let text = text.trim();
-    // A plus sign that was not percent-encoded has been decoded as a space.
-    let ways = [
+    // The text is completed to RFC 3339 in each way that may fit. A space is either a plus sign that
+    // was not percent-encoded, or the separator of the date and the time.
+    let candidates = [
         text.to_owned(),
         format!("{text}Z"),
         format!("{text}T00:00:00Z"),
         text.replace(' ', "+"),
         format!("{}Z", text.replace(' ', "T")),
     ];
-    ways.iter().find_map(|way| Timestamp::parse_rfc3339(way)).ok_or_else(|| {
+    candidates.iter().find_map(|candidate| Timestamp::parse_rfc3339(candidate)).ok_or_else(|| {
         ApiError::bad_request(
             format!("invalid value in {name}={}", shown(text)),
             "expected a date or time, such as 2026-01-31 or 2026-01-31T08:00:00Z",
         )
-        .because(parameter(name, ParameterFault::Invalid))
+        .because(parameter_cause(name, ParameterFault::Invalid))
     })
 }
 
@@ -245,7 +246,7 @@ pub(crate) fn accepted_language(headers: &HeaderMap) -> Option<Language> {
     Language::accepted(headers.get(ACCEPT_LANGUAGE)?.to_str().ok()?)
 }
 
-fn parameter(name: &str, fault: ParameterFault) -> Cause {
+fn parameter_cause(name: &str, fault: ParameterFault) -> Cause {
     Cause::Parameter { name: name.to_owned(), fault }
 }
 
@@ -309,25 +310,26 @@ async fn body_if_any(headers: &HeaderMap, body: Body, bytes_max: usize) -> ApiRe
         .because(Cause::BodyLimit(u64::try_from(bytes_max).unwrap_or(u64::MAX)))
     };
 
-    let declared = headers.get(CONTENT_LENGTH).and_then(|value| value.to_str().ok()?.parse().ok());
-    if declared.is_some_and(|length: usize| length > bytes_max) {
+    let declared_bytes =
+        headers.get(CONTENT_LENGTH).and_then(|value| value.to_str().ok()?.parse().ok());
+    if declared_bytes.is_some_and(|length: usize| length > bytes_max) {
         return Err(too_large());
     }
 
-    let declared = declared.unwrap_or_default();
-    let mut pieces = body.into_data_stream();
+    let declared_bytes = declared_bytes.unwrap_or_default();
+    let mut chunks = body.into_data_stream();
     let mut bytes: Vec<u8> = Vec::new();
-    while let Some(piece) = pieces.next().await {
-        let piece = piece.map_err(|error| body_error(&error))?;
-        if bytes.len() + piece.len() > bytes_max {
+    while let Some(chunk) = chunks.next().await {
+        let chunk = chunk.map_err(|error| body_error(&error))?;
+        if bytes.len() + chunk.len() > bytes_max {
             return Err(too_large());
         }
         // `Content-Length` is trusted only after some data has arrived, so a header alone cannot
         // reserve memory.
-        if bytes.len() > PREALLOCATE_AFTER_BYTES && bytes.capacity() < declared {
-            bytes.reserve_exact(declared - bytes.len());
+        if bytes.len() > PREALLOCATE_AFTER_BYTES && bytes.capacity() < declared_bytes {
+            bytes.reserve_exact(declared_bytes - bytes.len());
         }
-        bytes.extend_from_slice(&piece);
+        bytes.extend_from_slice(&chunk);
     }
     Ok(bytes.into())
 }
@@ -407,6 +409,7 @@ pub async fn blocking_picture<T: Send + 'static>(
     work: impl FnOnce() -> ApiResult<T> + Send + 'static,
 ) -> ApiResult<T> {
     let permit = std::sync::Arc::new(acquire_permit(|all| &all.pictures).await?);
+    // The permit is held for at least half a second, which limits the rate.
     let held = std::sync::Arc::clone(&permit);
     spawn(async move {
         tokio::time::sleep(core::time::Duration::from_millis(500)).await;
@@ -425,14 +428,14 @@ async fn run_blocking<T: Send + 'static, E: Into<ApiError> + Send + 'static>(
     work: impl FnOnce() -> Result<T, E> + Send + 'static,
 ) -> ApiResult<T> {
     let permit = acquire_permit(limit).await?;
-    let done = spawn_blocking(move || {
-        let done = work();
+    let task = spawn_blocking(move || {
+        let outcome = work();
         // The permit is released on this thread, because the request's future is dropped if the
         // client disconnects.
         drop(permit);
-        done
+        outcome
     });
-    done.await?.map_err(Into::into)
+    task.await?.map_err(Into::into)
 }
 
 /// Runs work on its own task, so that it completes even if the client disconnects.
@@ -520,8 +523,8 @@ mod tests {
 
     #[test]
     fn a_limit_out_of_range_gets_a_hint_with_the_range() {
-        let (default, most) = (20, 100);
-        let error = Parameters::read("limit=0").unwrap().limit(default, most).unwrap_err();
+        let (default, max) = (20, 100);
+        let error = Parameters::read("limit=0").unwrap().limit(default, max).unwrap_err();
         assert_eq!(error.problem.hint.as_deref(), Some("expected a number from 1 to 100"));
     }
 }

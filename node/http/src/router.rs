@@ -197,10 +197,10 @@ pub struct WebUi {
 pub fn router(app: App, web: WebUi) -> Router {
     let (api, document) = api_routes().split_for_parts();
 
-    let by_extension = hydra::EXTENSIONS.iter().fold(Router::new(), |router, extension| {
+    let export_routes = hydra::EXTENSIONS.iter().fold(Router::new(), |router, extension| {
         router.route(&format!("/catalog.{extension}"), get(hydra::pages))
     });
-    let page = by_extension
+    let page_routes = export_routes
         .route("/feed/{part}", get(ldes::part))
         .route("/.well-known/dela.json", get(council::well_known))
         .route("/robots.txt", get(sitemap::robots))
@@ -240,11 +240,15 @@ pub fn router(app: App, web: WebUi) -> Router {
         .layer(from_fn_with_state(app.clone(), middleware::edition_prefix::expand))
         .layer(from_fn_with_state(app.clone(), websocket::accept_peers));
 
-    let others = ckan::routes()
+    let compatibility_routes = ckan::routes()
         .merge(atom::routes())
         .route(paths::MCP, post(mcp::post))
         .layer(timeout(REQUEST_TIMEOUT));
-    api.merge(page).merge(others).fallback(web.not_found).layer(middleware_stack).with_state(app)
+    api.merge(page_routes)
+        .merge(compatibility_routes)
+        .fallback(web.not_found)
+        .layer(middleware_stack)
+        .with_state(app)
 }
 
 /// Returns the description of the API.

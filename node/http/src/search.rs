@@ -52,7 +52,7 @@ pub(crate) async fn search(
     app: App,
     mut parameters: Parameters,
 ) -> ApiResult<Extended<SearchPage, SearchDetails>> {
-    // The released enum of sort orders cannot grow.
+    // The released enum of sort orders cannot grow, so `sort=id` is taken out before the rest is parsed.
     let is_by_id = parameters.clone().one("sort")?.as_deref() == Some("id");
     if is_by_id {
         parameters.many("sort");
@@ -60,20 +60,20 @@ pub(crate) async fn search(
     let request = search_request(&mut parameters)?;
     parameters.finish()?;
     blocking(move || {
-        let (base, values, words) = if is_by_id {
+        let (page, values, words) = if is_by_id {
             (app.index.search_by_id(&request)?, Vec::new(), WordNotices::default())
         } else {
             dela_core::values::search(&app.index, &request)?
         };
-        let unmatched = app.index.unmatched_filters(&request.filters, base.total)?;
+        let unmatched = app.index.unmatched_filters(&request.filters, page.total)?;
         let unmatched_filters = unmatched.into_iter().map(UnmatchedFilter::from).collect();
         let notices = SearchNotices {
             unmatched_filters,
             unmatched_words: words.unmatched,
             did_you_mean: words.suggested,
         };
-        let more = Extended { base: notices, more: MatchingValues::new(values) };
-        Ok::<_, ApiError>(Extended { base, more })
+        let details = Extended { base: notices, more: MatchingValues::new(values) };
+        Ok::<_, ApiError>(Extended { base: page, more: details })
     })
     .await
 }

@@ -176,6 +176,21 @@ struct State<Workspace> {
     failures: BTreeMap<(Attempt, Client), Failures>,
 }
 
+impl<Workspace> State<Workspace> {
+    fn session_to_evict(&self) -> Option<SessionKey> {
+        let session_count_of_user = |credential: &Credential| {
+            self.open.values().filter(|other| other.credential.has_same_user(credential)).count()
+        };
+        // Read grants are evicted first, then the sessions of the user who has the most, and among
+        // those the longest idle.
+        let (key, _) =
+            self.open.iter().min_by_key(|(_, Session { credential, used_at, .. })| {
+                (!credential.is_read_grant(), Reverse(session_count_of_user(credential)), *used_at)
+            })?;
+        Some(*key)
+    }
+}
+
 #[derive(Debug)]
 struct Session<Workspace> {
     csrf_token: Secret,
@@ -212,17 +227,10 @@ impl<Workspace: Default> Sessions<Workspace> {
         let csrf_token = Secret::new()?;
         let mut state = self.lock_at(now);
 
-        if state.open.len() >= SESSIONS_MAX {
-            // Read grants are evicted first, then the sessions of the user who has the most, and
-            // among those the longest idle.
-            let idlest = state.open.iter().min_by_key(|(_, session)| {
-                let all = state.open.values();
-                let own = all.filter(|other| other.credential.has_same_user(&session.credential));
-                (!session.credential.is_read_grant(), Reverse(own.count()), session.used_at)
-            });
-            if let Some(key) = idlest.map(|(key, _)| *key) {
-                state.open.remove(&key);
-            }
+        if state.open.len() >= SESSIONS_MAX
+            && let Some(key) = state.session_to_evict()
+        {
+            state.open.remove(&key);
         }
 
         let session = Session {
@@ -313,14 +321,16 @@ impl<Workspace: Default> Sessions<Workspace> {
     pub fn record_failure(&self, attempt: Attempt, client: Option<IpAddr>, now: Timestamp) {
         let mut state = self.state.lock();
         state.failures.retain(|_, failures| now.since(failures.since) < FAILURE_WINDOW);
-        let client = (attempt, client_at(client));
-        if !state.failures.contains_key(&client) && state.failures.len() >= CLIENTS_MAX {
+
+        let key = (attempt, client_at(client));
+        let needs_room = !state.failures.contains_key(&key) && state.failures.len() >= CLIENTS_MAX;
+        if needs_room {
             let oldest = state.failures.iter().min_by_key(|(_, failures)| failures.since);
-            if let Some(evicted) = oldest.map(|(client, _)| *client) {
+            if let Some(evicted) = oldest.map(|(key, _)| *key) {
                 state.failures.remove(&evicted);
             }
         }
-        let failures = state.failures.entry(client).or_insert(Failures { since: now, tries: 0 });
+        let failures = state.failures.entry(key).or_insert(Failures { since: now, tries: 0 });
         failures.tries = failures.tries.saturating_add(1);
     }
 

@@ -60,11 +60,11 @@ impl App {
     pub async fn edition(
         &self,
         dataset: DatasetName,
-        question: &TableRequest,
+        table_request: &TableRequest,
     ) -> ApiResult<SharedEdition> {
         let app = self.clone();
-        let name = question.file.clone();
-        let edition = question.edition()?;
+        let name = table_request.file.clone();
+        let edition = table_request.edition()?;
         blocking(move || app.tables.edition(&dataset, name.as_deref(), edition.as_ref())).await
     }
 
@@ -82,9 +82,9 @@ impl App {
     pub async fn find_table(
         &self,
         dataset: DatasetName,
-        question: &TableRequest,
+        table_request: &TableRequest,
     ) -> ApiResult<OpenTable> {
-        let selection = self.select(dataset, question, Tables::select).await?;
+        let selection = self.select(dataset, table_request, Tables::select).await?;
         self.open_and_count(selection).await
     }
 
@@ -92,9 +92,9 @@ impl App {
     pub(crate) async fn find_file_table(
         &self,
         dataset: DatasetName,
-        question: &TableRequest,
+        table_request: &TableRequest,
     ) -> ApiResult<OpenTable> {
-        let selection = self.select(dataset, question, Tables::select_file).await?;
+        let selection = self.select(dataset, table_request, Tables::select_file).await?;
         self.open_and_count(selection).await
     }
 
@@ -102,15 +102,18 @@ impl App {
     pub async fn select(
         &self,
         dataset: DatasetName,
-        question: &TableRequest,
-        rule: fn(&Tables, &DatasetView, &Wanted) -> Result<Selection, TableError>,
+        table_request: &TableRequest,
+        selection_rule: fn(&Tables, &DatasetView, &Wanted) -> Result<Selection, TableError>,
     ) -> ApiResult<Selection> {
         let app = self.clone();
-        let wanted = question.wanted()?;
-        let is_continuation = question.non_empty_pairs().any(|(name, _)| name == VERSION);
-        blocking(move || match rule(&app.tables, &app.index.dataset(&dataset)?, &wanted) {
-            Err(TableError::NoFile(_)) if is_continuation => Err(TableError::NoEdition),
-            found => found,
+        let wanted = table_request.wanted()?;
+        // For a later page of a result, a missing file means that its edition is gone.
+        let is_continuation = table_request.non_empty_pairs().any(|(name, _)| name == VERSION);
+        blocking(move || {
+            match selection_rule(&app.tables, &app.index.dataset(&dataset)?, &wanted) {
+                Err(TableError::NoFile(_)) if is_continuation => Err(TableError::NoEdition),
+                selected => selected,
+            }
         })
         .await
     }
@@ -174,15 +177,19 @@ impl App {
     pub async fn small_table(&self, shared: SharedEdition) -> Option<Arc<Table>> {
         let app = self.clone();
         let wanted = shared.clone();
-        let bytes = blocking(move || {
+        let stored_bytes = blocking(move || {
             let cache = app.file_cache.as_ref().map(FileCache::files);
             Ok::<_, ApiError>(app.tables.stored_bytes(&wanted, cache))
         });
-        if bytes.await.ok()? > PAGE_BYTES_MAX || shared.edition.tables.is_empty() {
+        let is_large = stored_bytes.await.ok()? > PAGE_BYTES_MAX;
+        if is_large || shared.edition.tables.is_empty() {
             return None;
         }
-        let table = tokio::time::timeout(PAGE_WAIT, Box::pin(self.table(&shared, 0)));
-        let table = table.await.ok()?.ok()?;
+
+        let open_main_table = Box::pin(self.table(&shared, 0));
+        let Ok(Ok(table)) = tokio::time::timeout(PAGE_WAIT, open_main_table).await else {
+            return None;
+        };
         blocking(move || table.preview().map(Arc::new)).await.ok()
     }
 
@@ -190,11 +197,11 @@ impl App {
     pub async fn compare_editions(
         &self,
         dataset: DatasetName,
-        question: &TableRequest,
+        table_request: &TableRequest,
     ) -> ApiResult<Compared> {
         let app = self.clone();
-        let wanted = Wanted { edition: question.edition()?, ..question.wanted()? };
-        let since = question.hash("_since")?;
+        let wanted = Wanted { edition: table_request.edition()?, ..table_request.wanted()? };
+        let since = table_request.hash("_since")?;
         let find = move || {
             let (new, notices) = app.tables.edition_of(&app.index.dataset(&dataset)?, &wanted)?;
             let old = app.tables.earlier_edition(&new, since)?;
@@ -202,15 +209,15 @@ impl App {
         };
         let (old, new, notices) = blocking(find).await?;
 
-        let before = self.table(&old, question.index()).await?;
-        let after = self.table(&new, question.index()).await?;
+        let before = self.table(&old, table_request.index()).await?;
+        let after = self.table(&new, table_request.index()).await?;
         let difference = blocking_large(move || after.changes_since(&before)).await?;
         Ok(Compared { name: new.name, old: old.edition, new: new.edition, difference, notices })
     }
 
     /// Returns the folder that holds an intact copy of a file, with its tables. A missing or
     /// damaged file is repaired from this disk or fetched from other nodes first.
-    pub(crate) async fn shelf(&self, shared: &SharedEdition) -> ApiResult<Files> {
+    pub(crate) async fn intact_folder(&self, shared: &SharedEdition) -> ApiResult<Files> {
         let files = self.tables.files().clone();
         let wanted = shared.clone();
         match blocking(move || files.local_folder(&wanted)).await? {
@@ -225,18 +232,18 @@ pub(crate) fn combined_path(combined: &CombinedTable, endpoint: &str) -> String 
     format!("/api/v1/specifications/{}/{endpoint}", combined.specification.id)
 }
 
-/// Returns a citation of an edition. `here` is the node's public URL.
+/// Returns a citation of an edition. `base_url` is the node's public URL.
 pub fn citation(
-    here: &str,
+    base_url: &str,
     view: &DatasetView,
     file: &DataFile,
     edition: &Edition,
     language: Language,
 ) -> String {
-    let here = here.trim_end_matches('/');
+    let base_url = base_url.trim_end_matches('/');
     let dataset = view.summary.id;
     let name = url::segment(&file.name);
-    let link = format!("{here}/dataset/{dataset}/file/{name}?edition={}", edition.file);
+    let link = format!("{base_url}/dataset/{dataset}/file/{name}?edition={}", edition.file);
     citation_text(view, &file.name, edition.issued_at, &link, language)
 }
 

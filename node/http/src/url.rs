@@ -26,9 +26,9 @@ pub fn with_query<'a>(path: &str, pairs: impl IntoIterator<Item = (&'a str, &'a 
     if query.is_empty() { path.to_owned() } else { format!("{path}?{query}") }
 }
 
-/// Returns the URL `here` with its `lang` parameter set to `tag`.
-pub fn in_language(here: &str, tag: &str) -> String {
-    let (path, query) = here.split_once('?').unwrap_or((here, ""));
+/// Returns a URL with its `lang` parameter set to `tag`.
+pub fn in_language(url: &str, tag: &str) -> String {
+    let (path, query) = url.split_once('?').unwrap_or((url, ""));
     let kept: Vec<_> =
         form_urlencoded::parse(query.as_bytes()).filter(|(name, _)| name != "lang").collect();
     let pairs = kept.iter().map(|(name, value)| (name.as_ref(), value.as_ref()));
@@ -37,19 +37,19 @@ pub fn in_language(here: &str, tag: &str) -> String {
 
 /// Returns the query string of another page of the same list, with its question mark unless it is
 /// empty.
-pub(crate) fn query_of(query: &str, page: u64, after: Option<EntityId>) -> String {
-    let kept = form_urlencoded::parse(query.as_bytes())
+pub(crate) fn page_query(query: &str, page: u64, after: Option<EntityId>) -> String {
+    let other_parameters = form_urlencoded::parse(query.as_bytes())
         .filter(|(name, value)| !matches!(&**name, "page" | "after") && !value.is_empty());
-    let mut other = form_urlencoded::Serializer::new(String::new());
-    other.extend_pairs(kept);
+    let mut new_query = form_urlencoded::Serializer::new(String::new());
+    new_query.extend_pairs(other_parameters);
     if page > 1 {
-        other.append_pair("page", &page.to_string());
+        new_query.append_pair("page", &page.to_string());
     }
     if let Some(after) = after {
-        other.append_pair("after", &after.to_string());
+        new_query.append_pair("after", &after.to_string());
     }
-    let other = other.finish();
-    if other.is_empty() { other } else { format!("?{other}") }
+    let new_query = new_query.finish();
+    if new_query.is_empty() { new_query } else { format!("?{new_query}") }
 }
 
 /// Returns a distribution's download URLs that can be followed, or else its first such access URL.

@@ -10,10 +10,17 @@ use dela_catalogue::language::{Words, words};
 
 /// Returns the wording of a request, or that of its route if its variant has none.
 pub(super) fn find(request: &str, variant: &str) -> Option<Words> {
-    let row = |key: &str| ACTIONS.iter().find(|(requests, ..)| requests.contains(&key));
-    let general = variant.split(' ').next().unwrap_or_default();
-    let keys = [format!("{request} {variant}"), format!("{request} {general}"), request.to_owned()];
-    keys.iter().find_map(|key| row(key)).map(|(_, swedish, english)| words(swedish, english))
+    // The most specific key comes first, as in `vote yes`, then `vote`, then no variant.
+    let variant_first_word = variant.split(' ').next().unwrap_or_default();
+    let keys = [
+        format!("{request} {variant}"),
+        format!("{request} {variant_first_word}"),
+        request.to_owned(),
+    ];
+
+    let find_row = |key: &str| ACTIONS.iter().find(|(requests, ..)| requests.contains(&key));
+    let (_, swedish, english) = keys.iter().find_map(|key| find_row(key))?;
+    Some(words(swedish, english))
 }
 
 const ACTIONS: &[(&[&str], &str, &str)] = &[

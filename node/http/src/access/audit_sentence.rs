@@ -77,76 +77,94 @@ const THE_FILE: Words = words("filen", "the file");
 const A_FILE: Words = words("en fil", "a file");
 
 /// Returns the wording of an entry's action, and the id or name of its target, which may be empty.
-fn action(entry: &AuditEntry) -> (Words, &str) {
+fn action_and_target(entry: &AuditEntry) -> (Words, &str) {
+    let (variant, target) = variant_and_target(entry);
+    let request = format!("{} {}", entry.method, entry.path);
+    (audit_actions::find(&request, &variant).unwrap_or(UNKNOWN), target)
+}
+
+/// Returns which use of its route an entry records, and its target.
+fn variant_and_target(entry: &AuditEntry) -> (String, &str) {
     let about = entry.about.as_deref().unwrap_or_default();
     let choice = entry.more.choice.as_deref().unwrap_or_default();
-    let (variant, target) = match entry.path.as_str() {
+    match entry.path.as_str() {
+        // `about` is `DEED TARGET`.
         "/share/federation/{deed}" => {
-            let (deed, target) = first_word(about);
+            let (deed, target) = split_first_word(about);
             (format!("{deed} {choice}"), target)
         }
+        // `about` is `RULE SCOPE TARGET`, or `undo RULE SCOPE TARGET`.
         "/share/replicas/rule" => {
-            let (rule, rest) = first_word(about);
-            let (scope, target) =
-                first_word(if rule == "undo" { first_word(rest).1 } else { rest });
+            let (rule, mut scope_and_target) = split_first_word(about);
+            if rule == "undo" {
+                (_, scope_and_target) = split_first_word(scope_and_target);
+            }
+            let (scope, target) = split_first_word(scope_and_target);
             (format!("{rule} {scope}"), target)
         }
+        // `about` is `TARGET RULE`, or only `TARGET`.
         path if path.starts_with("/api/v1/replicas/rules/") => match about.rsplit_once(' ') {
             Some((target, rule @ ("pin" | "exclude"))) => (rule.to_owned(), target),
             _ => (String::new(), about),
         },
         _ => (choice.to_owned(), about),
-    };
-    let request = format!("{} {}", entry.method, entry.path);
-    (audit_actions::find(&request, &variant).unwrap_or(UNKNOWN), target)
+    }
 }
 
-fn first_word(text: &str) -> (&str, &str) {
+fn split_first_word(text: &str) -> (&str, &str) {
     text.split_once(' ').unwrap_or((text, ""))
 }
 
 /// Returns the kind and the id of an entry's target, if its sentence names one.
 pub(crate) fn target(entry: &AuditEntry) -> Option<(TargetKind, &str)> {
-    let (action, id) = action(entry);
+    let (action, id) = action_and_target(entry);
     let (_, kind, ..) = TARGETS.iter().find(|(name, ..)| action.english.contains(name))?;
     (!id.is_empty()).then_some((*kind, id))
 }
 
 /// Returns the sentence for an entry.
 pub fn sentence(entry: &AuditEntry, language: Language) -> String {
-    let (action, id) = action(entry);
-    let (verbs, rest) = first_word(action.text(language));
+    // A wording has the form `past|infinitive object`.
+    let (action, id) = action_and_target(entry);
+    let (verbs, object_template) = split_first_word(action.text(language));
     let (past, infinitive) = verbs.split_once('|').unwrap_or((verbs, verbs));
+
     // Each word is replaced once, so braces in a title stay text.
-    let object: Vec<String> = rest.split(' ').map(|word| fill(word, entry, id, language)).collect();
+    let object_words: Vec<String> = object_template
+        .split(' ')
+        .map(|word| fill_placeholder(word, entry, id, language))
+        .collect();
+    let object = object_words.join(" ");
     let who = actor(&entry.who, language);
-    let object = object.join(" ");
 
-    let tried = |result: Words| {
+    if let Some(outcome) = unsuccessful_outcome(entry) {
         let tried = words("försökte", "tried to").text(language);
-        format!("{who} {tried} {infinitive} {object}, {}.", result.text(language))
-    };
+        return format!("{who} {tried} {infinitive} {object}, {}.", outcome.text(language));
+    }
+    format!("{who} {past} {object}.{}", revoked_tokens(entry, language))
+}
 
-    match entry.status {
-        None => tried(words(
+/// Returns the clause that ends the sentence, unless the change is known to have been made.
+fn unsuccessful_outcome(entry: &AuditEntry) -> Option<Words> {
+    let clause = match entry.status {
+        None => words(
             "men anslutningen bröts före svaret. Ändringen kan ändå ha gjorts",
             "but the connection ended before the response. The change may still have been made",
-        )),
-        Some(401 | 403) => tried(words("men nekades", "but was refused")),
-        Some(400..500) => tried(words("men det godtogs inte", "but it was not accepted")),
-        Some(500..) => tried(words("men det misslyckades", "but it failed")),
+        ),
+        Some(401 | 403) => words("men nekades", "but was refused"),
+        Some(400..500) => words("men det godtogs inte", "but it was not accepted"),
+        Some(500..) => words("men det misslyckades", "but it failed"),
         Some(_) if entry.dry_run => {
-            tried(words("men bara på prov, så inget ändrades", "as a dry run, so nothing changed"))
+            words("men bara på prov, så inget ändrades", "as a dry run, so nothing changed")
         }
-        Some(_) if changed_nothing(entry) => {
-            tried(words("men inget ändrades", "but nothing changed"))
-        }
-        Some(_) if entry.more.changed.is_none() && is_uncertain(entry) => tried(words(
+        Some(_) if changed_nothing(entry) => words("men inget ändrades", "but nothing changed"),
+        Some(_) if entry.more.changed.is_none() && is_uncertain(entry) => words(
             "men den här äldre posten visar inte resultatet",
             "but this older entry does not show the result",
-        )),
-        Some(_) => format!("{who} {past} {object}.{}", revoked_tokens(entry, language)),
-    }
+        ),
+        Some(_) => return None,
+    };
+    Some(clause)
 }
 
 /// Returns a further sentence that names the revoked tokens, if there are any.
@@ -175,48 +193,58 @@ fn is_uncertain(entry: &AuditEntry) -> bool {
 }
 
 /// Replaces a placeholder with its target, and returns any other word unchanged.
-fn fill(word: &str, entry: &AuditEntry, id: &str, language: Language) -> String {
-    let (name, named, unnamed) = if word == "{file}" {
-        (entry.more.file.as_deref().unwrap_or_default(), THE_FILE, A_FILE)
-    } else if let Some((_, kind, named, unnamed)) = TARGETS.iter().find(|(name, ..)| *name == word)
-    {
-        // The target of a new token is recorded as `name: role`.
-        if let (TargetKind::Token, Some((name, role))) = (kind, id.rsplit_once(": ")) {
-            let rights = token_rights(role, language);
-            return format!("{} {} {rights}", named.text(language), quote(name, language));
-        }
-        if *kind == TargetKind::User && !id.is_empty() {
-            return format!("{} {}", named.text(language), quote(&actor(id, language), language));
-        }
-        let is_id = id.len() >= 32 && id.bytes().all(|byte| byte.is_ascii_hexdigit());
-        let can_shorten = is_id && *kind != TargetKind::Token;
-        let short = if can_shorten { id.get(..ID_DIGITS) } else { None };
-        match (&entry.more.title, short) {
-            (Some(title), _) => (title.as_str(), *named, *unnamed),
-            (None, Some(short)) => return format!("{} (id {short})", unnamed.text(language)),
-            (None, None) => (id, *named, *unnamed),
-        }
-    } else {
-        return word.to_owned();
-    };
-    if name.is_empty() {
-        return unnamed.text(language).to_owned();
+fn fill_placeholder(word: &str, entry: &AuditEntry, id: &str, language: Language) -> String {
+    if word == "{file}" {
+        let file_name = entry.more.file.as_deref().unwrap_or_default();
+        return noun_phrase(file_name, THE_FILE, A_FILE, language);
     }
-    format!("{} {}", named.text(language), quote(name, language))
+    let target = TARGETS.iter().find(|(placeholder, ..)| *placeholder == word);
+    let Some(&(_, kind, definite, indefinite)) = target else { return word.to_owned() };
+
+    // The target of a new token is recorded as `name: role`.
+    if kind == TargetKind::Token
+        && let Some((name, role)) = id.rsplit_once(": ")
+    {
+        let rights = token_rights(role, language);
+        return format!("{} {} {rights}", definite.text(language), quote(name, language));
+    }
+    if kind == TargetKind::User && !id.is_empty() {
+        return format!("{} {}", definite.text(language), quote(&actor(id, language), language));
+    }
+    if let Some(title) = &entry.more.title {
+        return noun_phrase(title, definite, indefinite, language);
+    }
+    if kind != TargetKind::Token
+        && let Some(short) = shorten_hex_id(id)
+    {
+        return format!("{} (id {short})", indefinite.text(language));
+    }
+    noun_phrase(id, definite, indefinite, language)
+}
+
+/// Returns the first digits of an id, or `None` if the text is a name.
+fn shorten_hex_id(text: &str) -> Option<&str> {
+    let is_id = text.len() >= 32 && text.bytes().all(|byte| byte.is_ascii_hexdigit());
+    if is_id { text.get(..ID_DIGITS) } else { None }
+}
+
+/// Returns a phrase such as `the file “a.csv”`, or `a file` if the name is empty.
+fn noun_phrase(name: &str, definite: Words, indefinite: Words, language: Language) -> String {
+    if name.is_empty() {
+        return indefinite.text(language).to_owned();
+    }
+    format!("{} {}", definite.text(language), quote(name, language))
 }
 
 /// Describes a new token's rights, which the log has as `ROLE` or as `ROLE (DATASET)`.
 fn token_rights(logged: &str, language: Language) -> String {
-    match logged.split_once(" (") {
-        Some((_, dataset)) => {
-            let only = words(
-                "enbart för uppladdning till en datamängd",
-                "only for uploads to one dataset",
-            );
-            format!("{} (id {dataset}", only.text(language))
-        }
-        None => format!("{} {logged}", words("med rollen", "with the role").text(language)),
-    }
+    // The log has `ROLE`, or `ROLE (DATASET)` for a token that is limited to one dataset.
+    let Some((_role, dataset_and_bracket)) = logged.split_once(" (") else {
+        return format!("{} {logged}", words("med rollen", "with the role").text(language));
+    };
+    let uploads_only =
+        words("enbart för uppladdning till en datamängd", "only for uploads to one dataset");
+    format!("{} (id {dataset_and_bracket}", uploads_only.text(language))
 }
 
 /// Quotes a name. Its own quotation marks are replaced, so that it cannot continue the sentence.

@@ -25,9 +25,10 @@ pub struct Users<'a> {
 impl Users<'_> {
     /// Returns the users who have a session, and the people whose access goes beyond their own token.
     pub fn list(&self) -> Vec<UserAccess> {
-        let mut users = self.all();
+        let mut users = self.all_users();
         users.retain(|user| match Actor::parse(&user.who) {
             Actor::Person { .. } => true,
+            // A token's user always has that token, so only a further one counts.
             Actor::Token(_) => !user.sessions.is_empty() || user.tokens.len() > 1,
             Actor::Operator | Actor::Link(_) => !user.sessions.is_empty(),
         });
@@ -36,11 +37,15 @@ impl Users<'_> {
 
     /// Finds a user by id, or by a name or subject that matches only one.
     pub fn find(&self, name: &str) -> ApiResult<UserAccess> {
-        let mut users = self.all();
+        let mut users = self.all_users();
+        // An id takes precedence over a name that is spelt the same.
         let is_id = users.iter().any(|user| user.id == name);
-        users.retain(
-            |user| if is_id { user.id == name } else { Actor::parse(&user.who).is_named(name) },
-        );
+        if is_id {
+            users.retain(|user| user.id == name);
+        } else {
+            users.retain(|user| Actor::parse(&user.who).is_named(name));
+        }
+
         let name = shown(name);
         if users.len() > 1 {
             let ids: Vec<&str> = users.iter().map(|user| user.id.as_str()).collect();
@@ -78,28 +83,21 @@ impl Users<'_> {
     }
 
     /// Returns everyone who has a session, holds a token or has created one, sorted by name.
-    fn all(&self) -> Vec<UserAccess> {
-        let tokens = self.access.tokens();
-        let mut oldest_first = tokens.list(now()).tokens;
-        oldest_first.sort_by_key(|token| token.made_at);
-        let creators_and_holders = oldest_first
-            .into_iter()
-            .flat_map(|token| [tokens.made_by(&token.name), Some(token.name)]);
-        let token_users = creators_and_holders.flatten().map(|who| (who, None));
-
+    fn all_users(&self) -> Vec<UserAccess> {
+        let token_users = self.token_creators_and_holders().map(|who| (who, None));
         let signed_in = self.sessions.list(now()).into_iter().filter_map(|session| {
             let holder = self.access.user_of(session.credential)?;
             let session = WebSession::new(holder.role, session.started_at, session.used_at);
             Some((holder.name, Some(session)))
         });
 
-        let mut users = BTreeMap::<String, UserAccess>::new();
+        let mut users_by_id = BTreeMap::<String, UserAccess>::new();
         for (who, session) in token_users.chain(signed_in) {
             let actor = Actor::parse(&who);
-            let user = users.entry(actor.id()).or_insert_with_key(|id| {
+            let user = users_by_id.entry(actor.id()).or_insert_with_key(|id| {
                 let mut user = UserAccess::default();
                 user.id.clone_from(id);
-                user.tokens = tokens.names_of_user(actor);
+                user.tokens = self.access.tokens().names_of_user(actor);
                 user
             });
             user.sessions.extend(session);
@@ -107,8 +105,19 @@ impl Users<'_> {
             user.who = who;
         }
 
-        let mut users: Vec<_> = users.into_values().collect();
+        let mut users: Vec<_> = users_by_id.into_values().collect();
         users.sort_by(|left, right| left.who.cmp(&right.who));
         users
+    }
+
+    /// Returns the creator and the name of each token, the oldest token first.
+    fn token_creators_and_holders(&self) -> impl Iterator<Item = String> {
+        let tokens = self.access.tokens();
+        let mut oldest_first = tokens.list(now()).tokens;
+        oldest_first.sort_by_key(|token| token.made_at);
+        oldest_first
+            .into_iter()
+            .flat_map(|token| [tokens.made_by(&token.name), Some(token.name)])
+            .flatten()
     }
 }

@@ -82,8 +82,8 @@ pub(crate) async fn catalogue(
     request: ConditionalRequest,
     mut parameters: Parameters,
 ) -> ApiResult<Response> {
-    let chosen = rdf::chosen(&mut parameters, &request.headers)?;
+    let format_and_profile = rdf::chosen(&mut parameters, &request.headers)?;
     let index = app.index.clone();
     let agency = blocking(move || index.agency_named(&id)).await?;
-    rdf::catalogue(app, agency, request, chosen).await
+    rdf::catalogue(app, agency, request, format_and_profile).await
 }

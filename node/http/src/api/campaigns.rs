@@ -105,7 +105,8 @@ async fn withdraw(
     _: NoParameters,
 ) -> ApiResult<Json<CampaignSummary>> {
     let campaign = app.campaign(&id).await?;
-    let only = Some(campaign.clone());
-    run_to_completion(async move { app.publisher.withdraw_campaigns(only).await }).await?;
+    let selected_campaign = Some(campaign.clone());
+    run_to_completion(async move { app.publisher.withdraw_campaigns(selected_campaign).await })
+        .await?;
     Ok(Json(campaign))
 }

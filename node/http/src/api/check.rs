@@ -51,20 +51,20 @@ pub(crate) async fn check(
         parameters.finish()?;
         // Without a token, anyone could make the node fetch any URL that it can reach (SSRF).
         app.access.authorise(&headers, Role::Publish)?;
-        let read = app.scheduler()?.read_once(&address, Some(options)).await??;
-        return Ok(Json(read.account.check.unwrap_or_default()));
+        let fetched = app.scheduler()?.read_once(&address, Some(options)).await??;
+        return Ok(Json(fetched.account.check.unwrap_or_default()));
     }
     let (form, base) = format_and_base(&mut parameters, &headers)?;
     parameters.finish()?;
-    let sent = async {
+    let check_body = async {
         let bytes = body(&headers, stream, FILE_BYTES_MAX).await?;
         // The permit is taken after the upload, so that a slow client does not block others'
         // checks.
-        let _permit = acquire_permit(|all| &all.checks).await?;
+        let _permit = acquire_permit(|limits| &limits.checks).await?;
         let place = Place::File { form, base, is_whole: true };
         Ok(app.publisher.check(place, bytes, options).await?)
     };
-    with_timeout(IMPORT_TIMEOUT, sent).await.map(Json)
+    with_timeout(IMPORT_TIMEOUT, check_body).await.map(Json)
 }
 
 /// Parses the profile to validate against, and the language of the findings.

@@ -57,9 +57,9 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
 }
 
 /// Rejects the parameters that choose a file.
-fn refuse_file_parameters(question: &mut TableRequest) -> ApiResult<()> {
-    let edition = question.take("_edition").filter(|edition| !edition.is_empty());
-    if question.file.is_some() || question.index() > 0 || edition.is_some() {
+fn refuse_file_parameters(table_request: &mut TableRequest) -> ApiResult<()> {
+    let edition = table_request.take("_edition").filter(|edition| !edition.is_empty());
+    if table_request.file.is_some() || table_request.index() > 0 || edition.is_some() {
         let detail = "_file, _table and _edition do not apply to a combined table";
         let hint = format!("filter by {} or {} instead", columns::FILE, columns::EDITION);
         return Err(ApiError::bad_request(detail, hint));
@@ -68,8 +68,8 @@ fn refuse_file_parameters(question: &mut TableRequest) -> ApiResult<()> {
 }
 
 /// Adds the headers that every format has, since CSV and JSON Lines have no place for these facts.
-fn describe(combined: &CombinedTable, here: &PublicAddress, headers: &mut HeaderMap) {
-    let coverage = here.of(&combined_path(combined, "coverage"));
+fn add_table_headers(combined: &CombinedTable, base_url: &PublicAddress, headers: &mut HeaderMap) {
+    let coverage = base_url.of(&combined_path(combined, "coverage"));
     let is_partial = if combined.is_partial() { "true" } else { "false" };
     headers.insert(PARTIAL_HEADER, HeaderValue::from_static(is_partial));
     for (name, value) in [
@@ -86,17 +86,19 @@ fn describe(combined: &CombinedTable, here: &PublicAddress, headers: &mut Header
 
 /// Lists the licences that fit a header, percent-encoded, and ends with `...` if there are more.
 fn licence_list(licences: &[String]) -> String {
+    const SEPARATOR: &str = ", ";
+
     let mut listed = Vec::new();
-    let mut bytes = 0;
+    let mut header_bytes = 0;
     for licence in licences.iter().map(|licence| url::segment(licence)) {
-        bytes += licence.len() + 2;
-        if bytes > LICENCES_BYTES_MAX {
+        header_bytes += licence.len() + SEPARATOR.len();
+        if header_bytes > LICENCES_BYTES_MAX {
             listed.push("...".to_owned());
             break;
         }
         listed.push(licence);
     }
-    listed.join(", ")
+    listed.join(SEPARATOR)
 }
 
 /// Query a combined table
@@ -122,20 +124,21 @@ fn licence_list(licences: &[String]) -> String {
 pub(crate) async fn combined_rows(
     app: App,
     Segment(id): Segment,
-    here: PublicAddress,
+    base_url: PublicAddress,
     parts: Parts,
 ) -> ApiResult<Response> {
-    let (options, mut question) = RowOptions::read(&parts.uri)?;
-    if question.non_empty_pairs().any(|(name, _)| name == COMPARED_AS) {
+    let (options, mut table_request) = RowOptions::read(&parts.uri)?;
+    if table_request.non_empty_pairs().any(|(name, _)| name == COMPARED_AS) {
         let hint = "replace /rows with /comparison in the URL, and name the aggregate in _measure";
         return Err(ApiError::bad_request("_as applies only to a comparison", hint));
     }
-    refuse_file_parameters(&mut question)?;
+    refuse_file_parameters(&mut table_request)?;
 
-    let combined = app.combined_if(&id, &question.conditions()?).await?;
-    let found = Arc::clone(&combined).into();
-    let mut response = Box::pin(rows::respond(app, found, question, options, &here, parts)).await?;
-    describe(&combined, &here, response.headers_mut());
+    let combined = app.combined_if(&id, &table_request.conditions()?).await?;
+    let table = Arc::clone(&combined).into();
+    let mut response =
+        Box::pin(rows::respond(app, table, table_request, options, &base_url, parts)).await?;
+    add_table_headers(&combined, &base_url, response.headers_mut());
     Ok(response)
 }
 
@@ -155,10 +158,10 @@ pub(crate) async fn combined_rows(
 async fn combined_parquet(
     app: App,
     id: Segment,
-    here: PublicAddress,
+    base_url: PublicAddress,
     parts: Parts,
 ) -> ApiResult<Response> {
-    combined_rows(app, id, here, parts).await
+    combined_rows(app, id, base_url, parts).await
 }
 
 /// Download a combined table as CSV
@@ -176,10 +179,10 @@ async fn combined_parquet(
 async fn combined_csv(
     app: App,
     id: Segment,
-    here: PublicAddress,
+    base_url: PublicAddress,
     parts: Parts,
 ) -> ApiResult<Response> {
-    combined_rows(app, id, here, parts).await
+    combined_rows(app, id, base_url, parts).await
 }
 
 /// Download a combined table as `GeoJSON`
@@ -197,10 +200,10 @@ async fn combined_csv(
 async fn combined_geojson(
     app: App,
     id: Segment,
-    here: PublicAddress,
+    base_url: PublicAddress,
     parts: Parts,
 ) -> ApiResult<Response> {
-    combined_rows(app, id, here, parts).await
+    combined_rows(app, id, base_url, parts).await
 }
 
 /// Query a combined table as JSON
@@ -218,10 +221,10 @@ async fn combined_geojson(
 async fn combined_json(
     app: App,
     id: Segment,
-    here: PublicAddress,
+    base_url: PublicAddress,
     parts: Parts,
 ) -> ApiResult<Response> {
-    combined_rows(app, id, here, parts).await
+    combined_rows(app, id, base_url, parts).await
 }
 
 /// Download a combined table as a workbook
@@ -238,8 +241,8 @@ async fn combined_json(
 async fn combined_xlsx(
     app: App,
     id: Segment,
-    here: PublicAddress,
+    base_url: PublicAddress,
     parts: Parts,
 ) -> ApiResult<Response> {
-    combined_rows(app, id, here, parts).await
+    combined_rows(app, id, base_url, parts).await
 }

@@ -45,7 +45,7 @@ async fn members(app: App, mut parameters: Parameters) -> ApiResult<Response> {
     let language = parameters.language()?;
     parameters.finish()?;
     let members = blocking(move || app.index.member_contacts()).await?;
-    Ok(table(&members, language).into_download("members.csv"))
+    Ok(contact_table(&members, language).into_download("members.csv"))
 }
 
 /// Download the members that have not joined a campaign
@@ -77,17 +77,22 @@ async fn missing(
         members.retain(|member| missing.contains(&member.id.to_string()));
         Ok::<_, ApiError>(members)
     });
-    Ok(table(&members.await?, language).into_download(&name))
+    Ok(contact_table(&members.await?, language).into_download(&name))
 }
 
-fn table(members: &[MemberContact], language: Language) -> Table {
+/// Returns `NNNNNN-NNNN`. The hyphen keeps a spreadsheet from showing the number with an exponent.
+fn hyphenate_organisation_number(digits: &str) -> String {
+    digits.split_at_checked(6).map_or_default(|(start, end)| format!("{start}-{end}"))
+}
+
+fn contact_table(members: &[MemberContact], language: Language) -> Table {
     let mut table = Table::for_spreadsheet(language, &COLUMNS);
     for member in members {
-        // The hyphen keeps a spreadsheet from showing the number with an exponent.
-        let halves =
-            member.organisation_number.as_deref().and_then(|digits| digits.split_at_checked(6));
-        let organisation_number = halves.map_or_default(|(start, end)| format!("{start}-{end}"));
-        let state = AGENCY_STATES.iter().find(|(_, state)| Some(*state) == member.state);
+        let organisation_number =
+            member.organisation_number.as_deref().map_or_default(hyphenate_organisation_number);
+        let catalogue_state = AGENCY_STATES.iter().find(|(_, state)| Some(*state) == member.state);
+        // Without a catalogue, the number of datasets is unknown.
+        let dataset_count = member.state.is_some().then_some(member.datasets);
 
         table
             .row()
@@ -96,8 +101,8 @@ fn table(members: &[MemberContact], language: Language) -> Table {
             .text(&organisation_number)
             .text(&member.since)
             .text(if member.is_suspended { "suspended" } else { "member" })
-            .text(state.map_or("", |(name, _)| name))
-            .optional(member.state.map(|_| member.datasets))
+            .text(catalogue_state.map_or("", |(name, _)| name))
+            .optional(dataset_count)
             .text(&member.id.to_string());
     }
     table

@@ -96,17 +96,18 @@ async fn get_contract(
     let language = parameters.language()?;
     parameters.finish()?;
     let dataset = app.publisher.own_dataset(id.parse::<DatasetName>()?).await?;
-    let scope = super::redaction::scope(&app, dataset, name).await?;
-    describe(app, dataset, &scope, language).await
+    let scope = super::redaction::resolve_scope(&app, dataset, name).await?;
+    contract_response(app, dataset, &scope, language).await
 }
 
 /// Returns the contract of a file, or of the last file in a series, which the next one starts from.
-async fn describe(
+async fn contract_response(
     app: App,
     dataset: EntityId,
     scope: &Scope,
     language: Language,
 ) -> ApiResult<Json<FileContract>> {
+    // In a series, the next file starts from the contract of the last one.
     let name = scope.files().last().map_or(NewJob::EVERY_FILE, String::as_str).to_owned();
     let terms = blocking(move || app.publisher.review().contract_terms(dataset, &name)).await?;
     Ok(Json(FileContract::new(&terms, language)))
@@ -143,8 +144,8 @@ async fn change_contract(
     let language = parameters.language()?;
     let change: ContractChange = sent(parameters, &headers, body).await?;
     let dataset = app.publisher.own_dataset(id.parse::<DatasetName>()?).await?;
-    let scope = super::redaction::scope(&app, dataset, name).await?;
+    let scope = super::redaction::resolve_scope(&app, dataset, name).await?;
     let files = scope.files().to_vec();
     app.publisher.change_contract(dataset, files, &change.relax, &change.enforce).await?;
-    describe(app, dataset, &scope, language).await
+    contract_response(app, dataset, &scope, language).await
 }

@@ -24,13 +24,17 @@ use crate::request::{
 type VotedBody = Json<Extended<Voted, MotionOutcomes>>;
 
 /// Names the motion in the audit log, and adds its outcome to the response.
-async fn recorded(council: Council, about: &About, voted: Voted) -> ApiResult<VotedBody> {
-    voted.motion.iter().for_each(|motion| about.set_target(motion.id));
+async fn audit_and_respond(council: Council, audit: &About, voted: Voted) -> ApiResult<VotedBody> {
+    voted.motion.iter().for_each(|motion| audit.set_target(motion.id));
     let outcomes = council.outcomes(voted.motion.as_slice());
-    blocking(move || with_warnings(&council, voted, outcomes)).await
+    blocking(move || respond_with_warnings(&council, voted, outcomes)).await
 }
 
-fn with_warnings(council: &Council, base: Voted, mut more: MotionOutcomes) -> ApiResult<VotedBody> {
+fn respond_with_warnings(
+    council: &Council,
+    base: Voted,
+    mut more: MotionOutcomes,
+) -> ApiResult<VotedBody> {
     if let Some(motion) = &base.motion {
         more.warnings =
             council.consequences(motion)?.into_iter().map(|warning| warning.english).collect();
@@ -119,7 +123,7 @@ pub(crate) async fn card(app: App, mut parameters: Parameters) -> ApiResult<Json
 )]
 pub(crate) async fn motion(
     app: App,
-    Extension(about): Extension<About>,
+    Extension(audit): Extension<About>,
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
@@ -130,12 +134,16 @@ pub(crate) async fn motion(
 
     if dry_run {
         let preview = move || {
-            with_warnings(&council, council.foresee_motion(new, now())?, MotionOutcomes::default())
+            respond_with_warnings(
+                &council,
+                council.foresee_motion(new, now())?,
+                MotionOutcomes::default(),
+            )
         };
         return Ok((StatusCode::OK, blocking(preview).await?));
     }
     let voted = council.move_motion(new, now()).await?;
-    Ok((StatusCode::CREATED, recorded(council, &about, voted).await?))
+    Ok((StatusCode::CREATED, audit_and_respond(council, &audit, voted).await?))
 }
 
 /// Vote on a motion or sign the first charter
@@ -158,7 +166,7 @@ pub(crate) async fn motion(
 )]
 pub(crate) async fn vote(
     app: App,
-    Extension(about): Extension<About>,
+    Extension(audit): Extension<About>,
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
@@ -169,12 +177,16 @@ pub(crate) async fn vote(
 
     if dry_run {
         let preview = move || {
-            with_warnings(&council, council.foresee_vote(&new, now())?, MotionOutcomes::default())
+            respond_with_warnings(
+                &council,
+                council.foresee_vote(&new, now())?,
+                MotionOutcomes::default(),
+            )
         };
         return Ok((StatusCode::OK, blocking(preview).await?));
     }
     let voted = council.vote(new, now()).await?;
-    Ok((StatusCode::CREATED, recorded(council, &about, voted).await?))
+    Ok((StatusCode::CREATED, audit_and_respond(council, &audit, voted).await?))
 }
 
 /// Withdraw a motion
@@ -195,13 +207,13 @@ pub(crate) async fn vote(
 )]
 pub(crate) async fn withdraw(
     app: App,
-    Extension(about): Extension<About>,
+    Extension(audit): Extension<About>,
     Segment(id): Segment,
     _: NoParameters,
 ) -> ApiResult<VotedBody> {
     let council = app.council()?;
     let voted = council.withdraw(&id, now()).await?;
-    recorded(council, &about, voted).await
+    audit_and_respond(council, &audit, voted).await
 }
 
 /// Leave the federation
@@ -236,15 +248,16 @@ pub(crate) async fn resignation(
     let new: NewResignation = json_body_or_default(parameters, &headers, stream).await?;
     let council = app.council()?;
 
-    let mut more = MotionOutcomes::default();
+    let mut outcomes = MotionOutcomes::default();
     let reader = council.clone();
     let warnings = blocking(move || reader.consequences_of_resigning()).await?;
-    more.warnings.extend(warnings.into_iter().map(|warning| warning.english));
+    outcomes.warnings.extend(warnings.into_iter().map(|warning| warning.english));
     if dry_run {
         let preview = blocking(move || council.foresee_resignation(new, now()));
-        return Ok((StatusCode::OK, Json(Extended { base: preview.await?, more })));
+        return Ok((StatusCode::OK, Json(Extended { base: preview.await?, more: outcomes })));
     }
-    Ok((StatusCode::CREATED, Json(Extended { base: council.resign(new, now()).await?, more })))
+    let resignation = council.resign(new, now()).await?;
+    Ok((StatusCode::CREATED, Json(Extended { base: resignation, more: outcomes })))
 }
 
 /// Rotate the agency's key

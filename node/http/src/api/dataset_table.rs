@@ -25,7 +25,7 @@ use crate::response::conditional::{ConditionalRequest, Version};
 use crate::response::csv::Table;
 use crate::response::openapi::NotModified;
 use crate::response::{csv, set_header};
-use crate::url::{followable, query_of};
+use crate::url::{followable, page_query};
 
 /// The maximum number of rows in a response. All of Sweden's datasets fit, and take a few seconds
 /// to write.
@@ -85,7 +85,7 @@ const COLUMNS: [&str; 19] = [
 )]
 pub(crate) async fn table(
     app: App,
-    here: PublicAddress,
+    base_url: PublicAddress,
     request: ConditionalRequest,
     mut parameters: Parameters,
 ) -> ApiResult<Response> {
@@ -97,21 +97,22 @@ pub(crate) async fn table(
     blocking_large(move || {
         app.index.demand_ready()?;
         let version = Version::of("datasets.csv")
-            .with(here.of(&request.query))
+            .with(base_url.of(&request.query))
             .with_index_state(&app.index)?;
 
         // It stays `None` if no body is built, as for status 304.
         let mut next = None;
         let mut response = version.answer(&request, csv::MEDIA_TYPE, || {
-            let mut rows = RowWriter::new(&app, &here);
-            next = rows.read(search, rows_max, after)?;
+            let mut rows = RowWriter::new(&app, &base_url);
+            next = rows.write_page(search, rows_max, after)?;
             Ok(rows.table.into_string().into_bytes())
         })?;
 
         set_header(&mut response, CONTENT_DISPOSITION, "attachment; filename=\"datasets.csv\"");
         if next.is_some() {
             // The cursor alone selects the page, so the page number stays at 1.
-            let url = here.of(&format!("{}{}", request.path, query_of(&request.query, 1, next)));
+            let url =
+                base_url.of(&format!("{}{}", request.path, page_query(&request.query, 1, next)));
             set_header(&mut response, LINK, &format!("<{url}>; rel=\"next\""));
         }
         Ok::<_, ApiError>(response)
@@ -122,50 +123,54 @@ pub(crate) async fn table(
 /// Writes datasets as CSV rows.
 struct RowWriter<'a> {
     app: &'a App,
-    here: &'a PublicAddress,
+    base_url: &'a PublicAddress,
     table: Table,
     /// The names of agencies, each looked up once.
     names: BTreeMap<AgencyId, String>,
 }
 
 impl<'a> RowWriter<'a> {
-    fn new(app: &'a App, here: &'a PublicAddress) -> Self {
-        Self { app, here, table: Table::new(&COLUMNS), names: BTreeMap::new() }
+    fn new(app: &'a App, base_url: &'a PublicAddress) -> Self {
+        Self { app, base_url, table: Table::new(&COLUMNS), names: BTreeMap::new() }
     }
 
     /// Writes the matching datasets whose ids follow `after`, and returns the cursor of the next
     /// page.
-    fn read(
+    fn write_page(
         &mut self,
         search: SearchRequest,
         rows_max: usize,
         after: Option<EntityId>,
     ) -> ApiResult<Option<EntityId>> {
         let mut request = ListRequest { search, after, ..ListRequest::default() };
-        let mut left = rows_max;
+        let mut rows_left = rows_max;
         loop {
-            request.search.limit = left.min(BATCH_ROWS);
-            let part = self.app.index.list(&request)?;
-            for entry in &part.entries {
-                self.write(entry)?;
+            request.search.limit = rows_left.min(BATCH_ROWS);
+            let batch = self.app.index.list(&request)?;
+            for entry in &batch.entries {
+                self.write_row(entry)?;
             }
-            left = left.saturating_sub(request.search.limit);
-            request.after = part.next;
-            if part.next.is_none() || left == 0 || self.table.len() > BYTES_MAX {
-                return Ok(part.next);
+            rows_left = rows_left.saturating_sub(request.search.limit);
+            request.after = batch.next;
+
+            let is_page_full = rows_left == 0 || self.table.len() > BYTES_MAX;
+            if batch.next.is_none() || is_page_full {
+                return Ok(batch.next);
             }
         }
     }
 
-    fn write(&mut self, entry: &Listed) -> ApiResult<()> {
-        let stated = self.app.index.resource(&entry.agency, &entry.description)?;
-        let shared = self.app.index.public_files(&entry.agency, &entry.id)?;
-        let resource = with_files_at(&stated, &shared, |file| address(self.here, &entry.id, file));
+    fn write_row(&mut self, entry: &Listed) -> ApiResult<()> {
+        let description = self.app.index.resource(&entry.agency, &entry.description)?;
+        let shared_files = self.app.index.public_files(&entry.agency, &entry.id)?;
+        let resource = with_files_at(&description, &shared_files, |file| {
+            address(self.base_url, &entry.id, file)
+        });
         if !self.names.contains_key(&entry.agency) {
             self.names.insert(entry.agency, self.app.index.profile(&entry.agency)?.name);
         }
 
-        let text =
+        let preferred_text =
             |texts: &[Text]| Text::in_languages(texts, LANGUAGES).unwrap_or_default().to_owned();
         let publisher = resource.publisher.first();
         let licences = vocabulary::licences_of(&resource);
@@ -174,19 +179,19 @@ impl<'a> RowWriter<'a> {
             entry.id.to_string(),
             resource.iri.clone(),
             kind_name(entry.kind).to_owned(),
-            text(&resource.title),
+            preferred_text(&resource.title),
             entry.agency.to_string(),
             self.names.get(&entry.agency).cloned().unwrap_or_default(),
-            publisher.map_or_default(|publisher| text(&publisher.name)),
+            publisher.map_or_default(|publisher| preferred_text(&publisher.name)),
             publisher.and_then(|publisher| publisher.iri.clone()).unwrap_or_default(),
-            joined(licences.iter().map(|licence| licence.key.as_str())),
-            joined(vocabulary::access_rights_of(&resource)),
-            joined(vocabulary::themes_of(&resource)),
+            join_values(licences.iter().map(|licence| licence.key.as_str())),
+            join_values(vocabulary::access_rights_of(&resource)),
+            join_values(vocabulary::themes_of(&resource)),
             resource.issued.clone().unwrap_or_default(),
             resource.modified.clone().unwrap_or_default(),
             entry.signed_at.to_string(),
-            self.here.of(&format!("/dataset/{}", entry.id)),
-            joined(formats.iter().map(|format| format.key.as_str())),
+            self.base_url.of(&format!("/dataset/{}", entry.id)),
+            join_values(formats.iter().map(|format| format.key.as_str())),
         ];
 
         self.table.row();
@@ -194,20 +199,20 @@ impl<'a> RowWriter<'a> {
             self.table.text(cell);
         }
         self.table.number(u64::try_from(resource.distribution.len()).unwrap_or(u64::MAX));
-        self.table.text(&files(&resource));
+        self.table.text(&data_urls_cell(&resource));
         let listing = self.app.index.entry_listing(&entry.agency, entry.id)?;
         self.table.text(&listing.listed_by.unwrap_or_default());
         Ok(())
     }
 }
 
-fn joined<'a>(values: impl IntoIterator<Item = &'a str>) -> String {
+fn join_values<'a>(values: impl IntoIterator<Item = &'a str>) -> String {
     values.into_iter().collect::<Vec<_>>().join("; ")
 }
 
 /// Returns a dataset's distinct data URLs, separated by spaces. Those that do not fit in a cell are
 /// left out.
-fn files(resource: &Resource) -> String {
+fn data_urls_cell(resource: &Resource) -> String {
     let distribution_urls = resource.distribution.iter().flat_map(|distribution| {
         if distribution.download_url.is_empty() {
             &distribution.access_url
@@ -248,7 +253,7 @@ mod tests {
         // Each URL occurs twice.
         let distribution = (0..8_760).map(|number| distribution_at(url(number / 2))).collect();
 
-        let cell = files(&Resource { distribution, ..Resource::default() });
+        let cell = data_urls_cell(&Resource { distribution, ..Resource::default() });
 
         assert!(cell.len() <= CELL_CHARS_MAX);
         let listed: Vec<&str> = cell.split(' ').collect();

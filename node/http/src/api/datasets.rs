@@ -82,20 +82,25 @@ pub(crate) async fn search(app: App, mut parameters: Parameters) -> ApiResult<Re
     } else {
         crate::search::search(app, parameters).await?
     };
-    blocking(move || with_listings(&index, &page)).await
+    blocking(move || respond_with_listings(&index, &page)).await
 }
 
 /// Responds with a page of hits. Their released struct cannot get fields, so a listed entry gets
 /// them as JSON.
-fn with_listings(index: &Index, page: &Extended<SearchPage, SearchDetails>) -> ApiResult<Response> {
+fn respond_with_listings(
+    index: &Index,
+    page: &Extended<SearchPage, SearchDetails>,
+) -> ApiResult<Response> {
     let mut hits = Vec::new();
-    for base in &page.datasets {
-        hits.push(Extended { base, more: index.entry_listing(&base.agency, base.id)? });
+    for dataset in &page.datasets {
+        let listing = index.entry_listing(&dataset.agency, dataset.id)?;
+        hits.push(Extended { base: dataset, more: listing });
     }
     if hits.iter().all(|hit| hit.more.listed_by.is_none()) {
         return Ok(Json(page).into_response());
     }
 
+    // The released type of a hit cannot get fields, so the hits are replaced in the JSON.
     let mut body = json!(page);
     if let Some(datasets) = body.get_mut("datasets") {
         *datasets = json!(hits);
@@ -125,29 +130,33 @@ pub(crate) async fn dataset(
     app: App,
     Segment(id): Segment,
     _: NoParameters,
-    here: PublicAddress,
+    base_url: PublicAddress,
     mut headers: HeaderMap,
 ) -> ApiResult<Response> {
     let name = id.parse()?;
     let (body, dataset) = blocking(move || -> ApiResult<_> {
         let dataset = TaggedDataset::read(&app.index, &name)
-            .or_else(|error| Err(with_successor(&app.index, &name, error)?))?;
-        Ok((dataset.with_urls(&app.index, &here)?, dataset))
+            .or_else(|error| Err(with_successor_hint(&app.index, &name, error)?))?;
+        Ok((dataset.json_with_urls(&app.index, &base_url)?, dataset))
     })
     .await?;
 
-    let changed = || ApiError::new(Kind::Precondition, "the dataset has changed", "omit If-Match");
-    let is_current = check_file_conditions(&mut headers, &dataset.tag, changed)?;
+    let changed_error =
+        || ApiError::new(Kind::Precondition, "the dataset has changed", "omit If-Match");
+    let client_is_current = check_file_conditions(&mut headers, &dataset.tag, changed_error)?;
     let validators = [(ETAG, dataset.tag)];
-    Ok(if is_current {
-        (StatusCode::NOT_MODIFIED, validators).into_response()
-    } else {
-        (validators, Json(body)).into_response()
-    })
+    if client_is_current {
+        return Ok((StatusCode::NOT_MODIFIED, validators).into_response());
+    }
+    Ok((validators, Json(body)).into_response())
 }
 
 /// Names the dataset that has taken the place of a withdrawn one, in the hint of its error.
-fn with_successor(index: &Index, name: &DatasetName, mut error: ApiError) -> ApiResult<ApiError> {
+fn with_successor_hint(
+    index: &Index,
+    name: &DatasetName,
+    mut error: ApiError,
+) -> ApiResult<ApiError> {
     if error.status() == StatusCode::GONE
         && let Some(id) = index.moved_to(name)?
     {
@@ -174,41 +183,51 @@ pub(super) struct TaggedDataset {
 impl TaggedDataset {
     /// Looks up a dataset. It reads the disk.
     pub(super) fn read(index: &Index, name: &DatasetName) -> ApiResult<Self> {
-        let base = index.dataset(name)?;
-        let mut more = DatasetSpecifications::default();
-        let joined = index.specifications_of(&base.summary.agency, &base.summary.id)?;
-        for specification in joined.iter().take(LIMIT_MAX) {
-            more.specifications.push(index.specification_summary(specification)?);
-        }
-        let version = dataset_version(&base.summary.provenance.record, &base.files);
-        let listing = index.entry_listing(&base.summary.agency, base.summary.id)?;
-        let mut body = Extended { base, more: Extended { base: more, more: listing } };
+        let view = index.dataset(name)?;
+        let summary = &view.summary;
+        let specifications = joined_specifications(index, &view)?;
+        let version = dataset_version(&summary.provenance.record, &view.files);
+        let listing = index.entry_listing(&summary.agency, summary.id)?;
+        let mut body =
+            Extended { base: view, more: Extended { base: specifications, more: listing } };
+
         // This time changes whenever the agency publishes anything, so the tag leaves it out.
         let confirmed_at = body.base.summary.provenance.confirmed_at.take();
-        let mut json = serde_json::to_vec(&body).map_err(|error| ApiError::internal(&error))?;
-        json.extend(index.file_groups(&body.base)?.grouping().encode());
+        let mut tagged_bytes =
+            serde_json::to_vec(&body).map_err(|error| ApiError::internal(&error))?;
+        tagged_bytes.extend(index.file_groups(&body.base)?.grouping().encode());
         body.base.summary.provenance.confirmed_at = confirmed_at;
-        Ok(Self { body, tag: dataset_tag(&version, &json), version })
+
+        Ok(Self { body, tag: dataset_tag(&version, &tagged_bytes), version })
     }
 
     /// Returns the body. The released struct of a file cannot get fields, so they are added as JSON.
-    fn with_urls(&self, index: &Index, here: &PublicAddress) -> ApiResult<Value> {
+    fn json_with_urls(&self, index: &Index, base_url: &PublicAddress) -> ApiResult<Value> {
         let view = &self.body.base;
         let groups = index.file_groups(view)?;
-        let urls = Urls { here, dataset: view.summary.id };
-        let tables = StatedTables { tables: super::multi_file::views(&groups, urls) };
+        let urls = Urls { base_url, dataset: view.summary.id };
+        let tables = StatedTables { tables: super::multi_file::table_views(&groups, urls) };
 
-        let more = Extended { base: urls.of_dataset(&groups), more: tables };
-        let mut body = json!(Extended { base: &self.body, more });
+        let urls_and_tables = Extended { base: urls.of_dataset(&groups), more: tables };
+        let mut body = json!(Extended { base: &self.body, more: urls_and_tables });
+
+        // The released type of a file cannot get fields, so the files are replaced in the JSON.
         if let Some(files) = body.get_mut("files") {
-            *files = view
-                .files
-                .iter()
-                .map(|file| json!(Extended { base: file, more: urls.of_file(&groups, file) }))
-                .collect();
+            let with_urls =
+                |file| json!(Extended { base: file, more: urls.of_file(&groups, file) });
+            *files = view.files.iter().map(with_urls).collect();
         }
         Ok(body)
     }
+}
+
+fn joined_specifications(index: &Index, view: &DatasetView) -> ApiResult<DatasetSpecifications> {
+    let specifications = index.specifications_of(&view.summary.agency, &view.summary.id)?;
+    let mut joined = DatasetSpecifications::default();
+    for specification in specifications.iter().take(LIMIT_MAX) {
+        joined.specifications.push(index.specification_summary(specification)?);
+    }
+    Ok(joined)
 }
 
 /// Get the proof of a dataset's signature

@@ -111,7 +111,7 @@ impl From<Changes> for RowCounts {
 pub(crate) async fn list(
     app: App,
     Segment(id): Segment,
-    here: PublicAddress,
+    base_url: PublicAddress,
     mut parameters: Parameters,
 ) -> ApiResult<Json<FileList>> {
     let language = parameters.language()?;
@@ -119,61 +119,85 @@ pub(crate) async fn list(
 
     let finder = app.clone();
     let dataset = id.parse::<DatasetName>()?;
-    let (view, mut files) = blocking(move || {
+    let (view, mut list) = blocking(move || {
         let view = finder.index.dataset(&dataset)?;
-        let groups = finder.index.file_groups(&view)?;
-        let urls = Urls { here: &here, dataset: view.summary.id };
-        let files = view.files.iter().map(|file| {
-            let part_of = groups.grouping().table_of(&file.name).map(|table| table.name.clone());
-            let base = listed(&finder, &here, &view, file, part_of, language)?;
-            Ok(Extended { base, more: urls.of_file(&groups, file) })
-        });
-        let files = files.collect::<Result<Vec<_>, ApiError>>()?;
-        drop(groups);
-        Ok::<_, ApiError>((view, files))
+        let list = describe_files(&finder, &base_url, &view, language)?;
+        Ok::<_, ApiError>((view, list))
     })
     .await?;
 
-    // Release 0.1.0 signed no warnings. Finding them means reading the table, so only one file is
-    // read.
-    let named = DatasetRef { agency: view.summary.agency, dataset: view.summary.id };
-    let mut pairs = files.iter_mut().map(|file| &mut file.base).zip(view.files);
-    if let Some((listed, file)) =
-        pairs.find(|(candidate, file)| candidate.schema_status.is_none() && file.has_table())
-        && let Some(edition) = file.editions.into_iter().next()
-        && let Some(table) =
-            app.small_table(SharedEdition { named, name: file.name, edition }).await
-    {
-        let warnings = table.warnings().iter();
-        listed.warnings =
-            warnings.map(|warning| table_warning(&listed.name, "", warning, language)).collect();
-        listed.schema_status = Some(table.status());
-    }
-    Ok(Json(FileList { files }))
+    add_unsigned_warnings(&app, view, &mut list, language).await;
+    Ok(Json(list))
 }
 
-fn listed(
+fn describe_files(
     app: &App,
-    here: &PublicAddress,
+    base_url: &PublicAddress,
+    view: &DatasetView,
+    language: Language,
+) -> ApiResult<FileList> {
+    let groups = app.index.file_groups(view)?;
+    let urls = Urls { base_url, dataset: view.summary.id };
+
+    let mut files = Vec::new();
+    for file in &view.files {
+        let part_of = groups.grouping().table_of(&file.name).map(|table| table.name.clone());
+        let listed = describe_file(app, base_url, view, file, part_of, language)?;
+        files.push(Extended { base: listed, more: urls.of_file(&groups, file) });
+    }
+    Ok(FileList { files })
+}
+
+/// Adds the warnings about the first table that has no signed schema.
+async fn add_unsigned_warnings(
+    app: &App,
+    view: DatasetView,
+    list: &mut FileList,
+    language: Language,
+) {
+    // Release 0.1.0 signed no warnings. Finding them means reading the table, so only one file is
+    // read.
+    let listed_files = list.files.iter_mut().map(|file| &mut file.base);
+    let first_unsigned = listed_files
+        .zip(view.files)
+        .find(|(listed, file)| listed.schema_status.is_none() && file.has_table());
+    let Some((listed, file)) = first_unsigned else { return };
+    let Some(newest) = file.editions.into_iter().next() else { return };
+
+    let dataset = DatasetRef { agency: view.summary.agency, dataset: view.summary.id };
+    let edition = SharedEdition { named: dataset, name: file.name, edition: newest };
+    let Some(table) = app.small_table(edition).await else { return };
+
+    let warnings = table.warnings().iter();
+    listed.warnings =
+        warnings.map(|warning| table_warning(&listed.name, "", warning, language)).collect();
+    listed.schema_status = Some(table.status());
+}
+
+fn describe_file(
+    app: &App,
+    base_url: &PublicAddress,
     view: &DatasetView,
     file: &DataFile,
     part_of: Option<String>,
     language: Language,
 ) -> ApiResult<ListedFile> {
-    let named = DatasetRef { agency: view.summary.agency, dataset: view.summary.id };
-    let signed = dela_core::files::tables::file_schemas(&app.index, named, &file.name)?;
-    let schema_of = |hash: &FileId| EditionSchema::decode(signed.as_ref()?.of(hash)?);
+    let dataset = DatasetRef { agency: view.summary.agency, dataset: view.summary.id };
+    let signed_schemas = dela_core::files::tables::file_schemas(&app.index, dataset, &file.name)?;
+    let schema_of = |hash: &FileId| EditionSchema::decode(signed_schemas.as_ref()?.of(hash)?);
 
     let editions = file.editions.iter().map(|edition| ListedEdition {
         file: edition.file,
         issued_at: edition.issued_at,
-        citation: citation(&here.of(""), view, file, edition, language),
+        citation: citation(&base_url.of(""), view, file, edition, language),
         changes: schema_of(&edition.file).and_then(|schema| schema.changes).map(RowCounts::from),
     });
 
-    let newest = file.newest().and_then(|newest| schema_of(&newest.file)).unwrap_or_default();
-    let warnings = newest.tables.iter().flat_map(|table| {
-        let source = if newest.tables.len() > 1 { table.source.as_str() } else { "" };
+    let newest_schema =
+        file.newest().and_then(|newest| schema_of(&newest.file)).unwrap_or_default();
+    let warnings = newest_schema.tables.iter().flat_map(|table| {
+        // A warning names its table only if the file has several.
+        let source = if newest_schema.tables.len() > 1 { table.source.as_str() } else { "" };
         table
             .warnings
             .iter()
@@ -182,9 +206,12 @@ fn listed(
 
     Ok(ListedFile {
         name: file.name.clone(),
-        schema_status: newest.tables.first().map(|table| table.status),
+        schema_status: newest_schema.tables.first().map(|table| table.status),
         warnings: warnings.take(WARNINGS_MAX).collect(),
-        no_table: newest.no_table.as_ref().map(|refusal| in_language(&refusal.message, language)),
+        no_table: newest_schema
+            .no_table
+            .as_ref()
+            .map(|refusal| in_language(&refusal.message, language)),
         editions: editions.collect(),
         part_of,
     })
@@ -234,10 +261,10 @@ pub(crate) async fn changes(
     Segment(id): Segment,
     request: ConditionalRequest,
 ) -> ApiResult<Json<TableChanges>> {
-    let question = TableRequest::read(&request.query)?;
-    question.allow_only(&["_edition", "_since"])?;
+    let table_request = TableRequest::read(&request.query)?;
+    table_request.allow_only(&["_edition", "_since"])?;
     let Compared { name, old, new, difference, notices } =
-        Box::pin(app.compare_editions(id.parse::<DatasetName>()?, &question)).await?;
+        Box::pin(app.compare_editions(id.parse::<DatasetName>()?, &table_request)).await?;
     let warnings = notices.into_iter().map(ResultWarning::from).collect();
     Ok(Json(TableChanges { name, edition: new.file, since: old.file, difference, warnings }))
 }

@@ -14,7 +14,7 @@ use dela_core::control::status::DriverStatus;
 use dela_core::query::Events;
 use dela_os::panics::OnPanic;
 use dela_protocol::api::{Event, EventDetails, EventList, Extended};
-use futures::stream::{self, Stream};
+use futures::stream::{self, Stream, StreamExt as _};
 use tokio::sync::watch;
 
 use crate::app::App;
@@ -62,26 +62,28 @@ pub(crate) async fn events(
     parameters.finish()?;
     let after = last_event_id(&headers)?.or(requested);
 
-    let too_many_streams = || {
-        ApiError::unavailable(
-            "the node has reached its limit of event streams",
-            "subscribe on another node, or retry later",
-        )
-    };
-    let permit = match RequestContext::here() {
-        Some(context) => {
-            Some(context.limits.followers.take(context.client, 1).ok_or_else(too_many_streams)?)
-        }
-        None => None,
-    };
+    let permit = acquire_stream_permit()?;
 
     // Subscribing before the first read ensures that no change is missed.
     let live = app.index.live();
     let EventBatch { events, through, more } = EventBatch::read(&app, after).await?;
-    let start = [("x-last-event-id", after.unwrap_or(through))];
-    let messages = stream_of(events, Subscription { app, live, through, more, _permit: permit });
+    let position_header = [("x-last-event-id", after.unwrap_or(through))];
+    let messages =
+        message_stream(events, Subscription { app, live, through, more, _permit: permit });
     let stream = Sse::new(messages).keep_alive(KeepAlive::new().interval(KEEP_ALIVE));
-    Ok((start, stream).into_response())
+    Ok((position_header, stream).into_response())
+}
+
+/// Counts a stream against the limits, if the request has a context.
+fn acquire_stream_permit() -> ApiResult<Option<Permit>> {
+    let Some(context) = RequestContext::here() else { return Ok(None) };
+    let permit = context.limits.followers.take(context.client, 1).ok_or_else(|| {
+        ApiError::unavailable(
+            "the node has reached its limit of event streams",
+            "subscribe on another node, or retry later",
+        )
+    })?;
+    Ok(Some(permit))
 }
 
 /// The next events.
@@ -195,15 +197,17 @@ struct Subscription {
 impl Subscription {
     /// Waits for the next events. Returns `None` if the node stops, or if the change log no longer
     /// reaches back to the client's position.
-    async fn next(&mut self) -> Option<Vec<FullEvent>> {
+    async fn next_batch(&mut self) -> Option<Vec<FullEvent>> {
         loop {
+            // A client that has caught up waits for the next change.
             if !self.more {
                 tokio::select! {
                     () = self.app.stop.cancelled() => return None,
                     changed = self.live.changed() => changed.ok()?,
                 }
                 let last_change = self.live.borrow_and_update().last_change;
-                if self.app.index.reader().event_number(last_change) <= self.through {
+                let newest_event = self.app.index.reader().event_number(last_change);
+                if newest_event <= self.through {
                     continue;
                 }
             }
@@ -219,23 +223,20 @@ impl Subscription {
     }
 }
 
-/// Streams the events in `first`, and then each later batch of the subscription.
-fn stream_of(
-    first: Vec<FullEvent>,
+/// Streams the events in `first_batch`, and then each later batch of the subscription.
+fn message_stream(
+    first_batch: Vec<FullEvent>,
     subscription: Subscription,
 ) -> impl Stream<Item = Result<Message, Infallible>> {
-    let batches = stream::unfold((Some(first), subscription), |(first, mut subscription)| async {
-        let events = match first {
-            Some(events) => events,
-            None => subscription.next().await?,
-        };
-        let messages = events.into_iter().map(|event| Ok(message(&event)));
-        Some((stream::iter(messages), (None, subscription)))
+    let later_batches = stream::unfold(subscription, |mut subscription| async {
+        let events = subscription.next_batch().await?;
+        Some((events, subscription))
     });
-    futures::StreamExt::flatten(batches)
+    let batches = stream::iter([first_batch]).chain(later_batches);
+    batches.flat_map(stream::iter).map(|event| Ok(to_message(&event)))
 }
 
-fn message(event: &FullEvent) -> Message {
+fn to_message(event: &FullEvent) -> Message {
     let name = match event.event {
         dela_protocol::api::EventKind::Published => "published",
         dela_protocol::api::EventKind::Withdrawn => "withdrawn",

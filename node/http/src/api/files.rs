@@ -10,6 +10,7 @@ use axum::http::header::{CONTENT_DISPOSITION, CONTENT_LENGTH, CONTENT_SECURITY_P
 use axum::http::{HeaderMap, StatusCode};
 use axum::response::{IntoResponse as _, Redirect, Response};
 use dela_core::files::uploads::UploadId;
+use dela_core::publish::storage::edition_files::SharedEdition;
 use dela_core::publish::{EditionOptions, Submitter};
 use dela_core::query::DatasetName;
 use dela_core::usage::UsageKind;
@@ -17,9 +18,9 @@ use dela_files::Received;
 use dela_protocol::api::{EditionReport, Extended};
 use dela_protocol::id::FileId;
 
-use super::multi_file::{PartOf, PartPeriod, read_place};
+use super::multi_file::{PartOf, PartPeriod, read_table_and_period};
 use super::redaction::RedactParameter;
-use super::schemas::Supplied;
+use super::schemas::SuppliedSchemas;
 use super::uploads;
 use crate::app::App;
 use crate::error::{ApiError, ApiResult};
@@ -109,25 +110,11 @@ pub(crate) async fn put(
     mut parameters: Parameters,
     stream: Body,
 ) -> ApiResult<Response> {
-    let name = named(&mut parameters)?;
+    let name = required_file_name(&mut parameters)?;
     let dataset = id.parse::<DatasetName>()?;
-    let submitter = match (parameters.flag("guard")?, parameters.flag("ask")?) {
-        (false, true) => Submitter::Person,
-        (is_guarded, _) => Submitter::Program { is_guarded },
-    };
-    let language = parameters.language()?;
-
-    let mut options = EditionOptions::new(None, &name, submitter, language);
-    options.media_type = media_type(&headers).map(str::to_owned);
-    options.anyway = parameters.flag("anyway")?;
-    options.dry_run = parameters.flag("dry_run")?;
-    options.redaction = RedactParameter::read(&mut parameters)?;
-    read_place(&mut parameters, &mut options)?;
-    options.precondition = preconditions::read(&headers);
-    options.file.replaces = parameters.one("replaces")?;
-    options.conforms_to = parameters.many("conforms_to");
-    let upload = uploads::named(&mut parameters)?;
-    let schema = Supplied::named(&mut parameters)?;
+    let mut options = read_edition_options(&name, &mut parameters, &headers)?;
+    let upload = uploads::upload_parameter(&mut parameters)?;
+    let schema = SuppliedSchemas::upload_parameter(&mut parameters)?;
     parameters.finish()?;
 
     let is_dry_run = options.dry_run;
@@ -141,19 +128,45 @@ pub(crate) async fn put(
         }
     }
 
-    let supplied = Supplied::uploaded(&app, schema, language).await?;
+    let supplied = SuppliedSchemas::from_upload(&app, schema, options.language).await?;
     let received = receive(&app, upload.clone(), &headers, stream).await?;
     let report = run_to_completion(Box::pin(async move {
         options.dataset = Some(app.publisher.own_dataset(dataset).await?);
-        let (plan, more) = supplied.prepare(&app, received, options).await?;
+        let (plan, notices) = supplied.prepare(&app, received, options).await?;
         // The receipt comes before the commit, so that a repeated request finds it.
         if let Some(upload) = upload {
             uploads::keep_receipt(&app, upload, plan.file.edition.file).await?;
         }
-        Ok::<_, ApiError>(Extended { base: app.publisher.commit(plan).await?, more })
+        Ok::<_, ApiError>(Extended { base: app.publisher.commit(plan).await?, more: notices })
     }));
     let report = report.await?;
     Ok((etag_header(report.edition.file), Json(report)).into_response())
+}
+
+fn read_edition_options(
+    name: &str,
+    parameters: &mut Parameters,
+    headers: &HeaderMap,
+) -> ApiResult<EditionOptions> {
+    let is_guarded = parameters.flag("guard")?;
+    let asks_user = parameters.flag("ask")?;
+    let submitter = if asks_user && !is_guarded {
+        Submitter::Person
+    } else {
+        Submitter::Program { is_guarded }
+    };
+    let language = parameters.language()?;
+
+    let mut options = EditionOptions::new(None, name, submitter, language);
+    options.media_type = media_type(headers).map(str::to_owned);
+    options.anyway = parameters.flag("anyway")?;
+    options.dry_run = parameters.flag("dry_run")?;
+    options.redaction = RedactParameter::read(parameters)?;
+    read_table_and_period(parameters, &mut options)?;
+    options.precondition = preconditions::read(headers);
+    options.file.replaces = parameters.one("replaces")?;
+    options.conforms_to = parameters.many("conforms_to");
+    Ok(options)
 }
 
 /// Returns the file of a request: a completed upload, or else the body.
@@ -164,14 +177,14 @@ pub(crate) async fn receive(
     body: Body,
 ) -> ApiResult<Received> {
     if let Some(upload) = upload {
-        return uploads::completed(app, upload).await;
+        return uploads::completed_file(app, upload).await;
     }
     let declared = number(headers, &CONTENT_LENGTH).unwrap_or_default();
     write(app.publisher.files(), body.into_data_stream(), declared).await
 }
 
 /// Returns the required `name` parameter.
-pub(crate) fn named(parameters: &mut Parameters) -> ApiResult<String> {
+pub(crate) fn required_file_name(parameters: &mut Parameters) -> ApiResult<String> {
     parameters.one("name")?.ok_or_else(|| {
         let hint = "add a name such as ?name=prover.csv; it stays the same across editions";
         ApiError::bad_request("the file has no name", hint)
@@ -187,9 +200,12 @@ async fn whole_table_path(
     blocking(move || -> ApiResult<_> {
         let view = app.index.dataset(&dataset)?;
         let table = app.index.file_groups(&view)?.find_table(&address);
-        let has_several = table.is_some_and(|table| table.files.len() > 1);
-        let rows = format!("/api/v1/datasets/{}/rows", view.summary.id);
-        Ok(has_several.then(|| download(&rows, "csv", &[("_file", &address)], Extent::Whole)))
+        let has_several_files = table.is_some_and(|table| table.files.len() > 1);
+        if !has_several_files {
+            return Ok(None);
+        }
+        let rows_path = format!("/api/v1/datasets/{}/rows", view.summary.id);
+        Ok(Some(download(&rows_path, "csv", &[("_file", &address)], Extent::Whole)))
     })
     .await
 }
@@ -225,42 +241,50 @@ pub(crate) async fn file(
     app: App,
     Segments(segments): Segments,
     mut parameters: Parameters,
-    mut request: Request,
+    request: Request,
 ) -> ApiResult<Response> {
     let [id, name] = <[String; 2]>::try_from(segments).unwrap_or_default();
-    let wanted: Option<FileId> = parameters.parsed("edition", "the hash of an edition")?;
+    let edition: Option<FileId> = parameters.parsed("edition", "the hash of an edition")?;
     // Links from the web UI carry the page's language, which is ignored here.
     parameters.one("lang")?;
-    let followed = parameters.one(FOLLOWED_TABLE)?;
-    let followed = if wanted.is_some() { None } else { followed };
+    let table_address = parameters.one(FOLLOWED_TABLE)?;
     parameters.finish()?;
-    if let Some(address) = followed.clone()
-        && let Some(rows) = whole_table_path(app.clone(), id.parse()?, address).await?
+
+    // A link that follows a table gets its only file, or all its rows once it has several.
+    let followed_table = if edition.is_some() { None } else { table_address };
+    if let Some(address) = followed_table.clone()
+        && let Some(rows_path) = whole_table_path(app.clone(), id.parse()?, address).await?
     {
-        return Ok(Redirect::temporary(&rows).into_response());
+        return Ok(Redirect::temporary(&rows_path).into_response());
     }
 
-    let name = followed.unwrap_or(name);
+    let name = followed_table.unwrap_or(name);
     let finder = app.clone();
     let dataset = id.parse()?;
-    let find = move || finder.tables.edition(&dataset, Some(&name), wanted.as_ref());
+    let find = move || finder.tables.edition(&dataset, Some(&name), edition.as_ref());
     let shared = blocking(find).await?;
+    send_as_attachment(&app, &shared, request).await
+}
+
+/// Responds with an edition, or with status 304 if the client has it.
+async fn send_as_attachment(
+    app: &App,
+    shared: &SharedEdition,
+    mut request: Request,
+) -> ApiResult<Response> {
     let tag = format!("\"{}\"", shared.edition.file);
-    let headers = request.headers_mut();
     let hint = "download it again from the start, or name an edition with ?edition=HASH";
-    let changed = || ApiError::bad_request("the file has changed", hint);
-    if check_file_conditions(headers, &tag, changed)? {
-        return Ok((
-            StatusCode::NOT_MODIFIED,
-            [(ETAG, tag), (axum::http::header::ACCEPT_RANGES, "bytes".to_owned())],
-        )
-            .into_response());
+    let changed_error = || ApiError::bad_request("the file has changed", hint);
+    let client_is_current = check_file_conditions(request.headers_mut(), &tag, changed_error)?;
+    if client_is_current {
+        let headers = [(ETAG, tag), (axum::http::header::ACCEPT_RANGES, "bytes".to_owned())];
+        return Ok((StatusCode::NOT_MODIFIED, headers).into_response());
     }
-    let mut response = Box::pin(app.send_file(&shared, request)).await?;
-    let mut set = |header, value: &str| set_header(&mut response, header, value);
-    set(CONTENT_DISPOSITION, &attachment_disposition(&shared.name));
-    set(CONTENT_SECURITY_POLICY, "sandbox; default-src 'none'");
-    set(ETAG, &tag);
+
+    let mut response = Box::pin(app.send_file(shared, request)).await?;
+    set_header(&mut response, CONTENT_DISPOSITION, &attachment_disposition(&shared.name));
+    set_header(&mut response, CONTENT_SECURITY_POLICY, "sandbox; default-src 'none'");
+    set_header(&mut response, ETAG, &tag);
     // It is streamed from the disk, so it does not count against the client's memory.
     response.extensions_mut().insert(Accounted);
     UsageRecorder::here().put(Use::Of(shared.named.dataset, UsageKind::File));

@@ -141,14 +141,14 @@ impl WaitingEdition {
 }
 
 /// Names the file of a decision in the audit log, and returns the response.
-async fn decided(
+async fn audit_and_respond(
     app: App,
-    about: &About,
+    audit: &About,
     pending: PendingEdition,
     language: Language,
 ) -> ApiResult<Json<WaitingEdition>> {
     let (_, file_name) = pending.file();
-    about.file(file_name);
+    audit.file(file_name);
     let describe = move || WaitingEdition::new(&app.publisher, &pending, language);
     blocking(move || Ok::<_, ApiError>(describe())).await.map(Json)
 }
@@ -203,8 +203,10 @@ async fn compare_held(
     let language = parameters.language()?;
     let redaction = RedactParameter::read(&mut parameters)?;
     parameters.finish()?;
-    let plan = Box::pin(app.publisher.prepare_held_with(&id, false, redaction, language)).await?;
-    let (plan, tables) = schemas::describe(plan).await?;
+
+    let anyway = false;
+    let plan = Box::pin(app.publisher.prepare_held_with(&id, anyway, redaction, language)).await?;
+    let (plan, tables) = schemas::describe_tables(plan).await?;
     Ok(Json(FilePreview::for_review(plan, tables, language)))
 }
 
@@ -267,7 +269,7 @@ async fn download_held(
 )]
 async fn accept_held(
     app: App,
-    Extension(about): Extension<About>,
+    Extension(audit): Extension<About>,
     Segment(id): Segment,
     mut parameters: Parameters,
 ) -> ApiResult<Json<WaitingEdition>> {
@@ -283,7 +285,8 @@ async fn accept_held(
 
     let publisher = app.publisher.clone();
     let accept = async move { publisher.accept_answered(&id, answers, language).await };
-    decided(app, &about, run_to_completion(Box::pin(accept)).await?, language).await
+    let accepted = run_to_completion(Box::pin(accept)).await?;
+    audit_and_respond(app, &audit, accepted, language).await
 }
 
 /// Discard an edition that waits for review
@@ -301,13 +304,14 @@ async fn accept_held(
 )]
 async fn discard_held(
     app: App,
-    Extension(about): Extension<About>,
+    Extension(audit): Extension<About>,
     Segment(id): Segment,
     _: NoParameters,
 ) -> ApiResult<Json<WaitingEdition>> {
     let publisher = app.publisher.clone();
     let discard = async move { publisher.discard_edition(&id).await };
-    decided(app, &about, run_to_completion(Box::pin(discard)).await?, Language::English).await
+    let discarded = run_to_completion(Box::pin(discard)).await?;
+    audit_and_respond(app, &audit, discarded, Language::English).await
 }
 
 /// Make an earlier edition current
@@ -334,9 +338,9 @@ async fn make_current(
     Segment(id): Segment,
     mut parameters: Parameters,
 ) -> ApiResult<Json<UploadReport>> {
-    let name = files::named(&mut parameters)?;
+    let name = files::required_file_name(&mut parameters)?;
     let language = parameters.language()?;
-    let edition = super::kept_editions::named_edition(&mut parameters)?;
+    let edition = super::kept_editions::required_edition(&mut parameters)?;
     let anyway = parameters.flag("anyway")?;
     parameters.finish()?;
 

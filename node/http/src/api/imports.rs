@@ -104,7 +104,8 @@ pub(crate) async fn import(
         let publisher = app.publisher.clone();
         run_to_completion(async move { publisher.import_with(bytes, request, uploads).await }).await
     };
-    Ok(Json(app.clear_unread_links(with_timeout(IMPORT_TIMEOUT, importing).await?)))
+    let report = with_timeout(IMPORT_TIMEOUT, importing).await?;
+    Ok(Json(app.clear_unread_links(report)))
 }
 
 /// Fetches a catalogue from a URL and imports it.
@@ -118,9 +119,9 @@ async fn import_from(
     let publisher = app.publisher.clone();
     run_to_completion(async move {
         let check = request.strict.then_some(request.check);
-        let read = scheduler.read_once(&address, check).await??;
-        refuse_errors(read.account.findings(), request.check.profile)?;
-        Ok::<_, ApiError>(publisher.import_read_with(read, &request, uploads).await?)
+        let fetched = scheduler.read_once(&address, check).await??;
+        refuse_errors(fetched.account.findings(), request.check.profile)?;
+        Ok::<_, ApiError>(publisher.import_read_with(fetched, &request, uploads).await?)
     })
     .await
 }
@@ -140,40 +141,43 @@ pub(crate) fn format_and_base(
         ));
     }
 
-    if let Some(name) = parameters.one("format")? {
-        if inventory::FORMAT_NAMES.contains(&name.as_str()) {
-            return Ok((None, base));
-        }
-        return Ok((Some(form_named(&name)?), base));
+    // A spreadsheet needs no format, because it is recognised by its content.
+    let format = match parameters.one("format")? {
+        Some(name) if inventory::FORMAT_NAMES.contains(&name.as_str()) => None,
+        Some(name) => Some(form_named(&name)?),
+        None => form_from_content_type(headers)?,
+    };
+    Ok((format, base))
+}
+
+/// Returns the format that `Content-Type` states, or `None` if it must be detected from the content.
+fn form_from_content_type(headers: &HeaderMap) -> ApiResult<Option<Form>> {
+    let Some(media_type) = media_type(headers) else { return Ok(None) };
+    let is_client_default =
+        matches!(media_type, "application/octet-stream" | "application/x-www-form-urlencoded")
+            || media_type.eq_ignore_ascii_case("text/plain");
+    let is_spreadsheet =
+        inventory::MEDIA_TYPES.iter().any(|known| known.eq_ignore_ascii_case(media_type));
+    if is_client_default || is_spreadsheet {
+        // The format is detected from the content.
+        return Ok(None);
     }
 
-    match media_type(headers) {
-        // Clients send these media types by default, so the format is detected from the content.
-        None | Some("application/octet-stream" | "application/x-www-form-urlencoded") => {
-            Ok((None, base))
-        }
-        Some(text) if text.eq_ignore_ascii_case("text/plain") => Ok((None, base)),
-        Some(text)
-            if inventory::MEDIA_TYPES.iter().any(|known| known.eq_ignore_ascii_case(text)) =>
-        {
-            Ok((None, base))
-        }
-        Some(media_type) => match Format::from_media_type(media_type) {
-            Some(format) => Ok((Some(format.into()), base)),
-            None => Err(ApiError::new(
-                Kind::UnsupportedMediaType,
-                format!("Content-Type {} is not a supported catalogue format", shown(media_type)),
-                HINT_FORMATS,
-            )),
-        },
+    match Format::from_media_type(media_type) {
+        Some(format) => Ok(Some(format.into())),
+        None => Err(ApiError::new(
+            Kind::UnsupportedMediaType,
+            format!("Content-Type {} is not a supported catalogue format", shown(media_type)),
+            HINT_FORMATS,
+        )),
     }
 }
 
 /// Finds a format by its name, media type or file extension.
 fn form_named(name: &str) -> ApiResult<Form> {
-    let rdf =
-        || Format::from_media_type(name).or_else(|| Format::from_file_name(&format!("x.{name}")));
-    Form::from_name(name).or_else(|| rdf().map(Form::Rdf)).ok_or_else(|| {
+    let by_extension = || Format::from_file_name(&format!("x.{name}"));
+    let rdf_format = || Format::from_media_type(name).or_else(by_extension).map(Form::Rdf);
+    Form::from_name(name).or_else(rdf_format).ok_or_else(|| {
         let names = Form::ALL.map(Form::name).join(", ");
         ApiError::bad_request(
             format!("unknown value in format={}", shown(name)),

@@ -11,6 +11,7 @@ use dela_core::publish::{
     EditionOptions, RedactionChange, Submitter, Verdict, grouping, in_language,
 };
 use dela_protocol::api::{Job, JobChange, JobList, JobLog, NewJob, Role};
+use dela_protocol::id::EntityId;
 use serde::Serialize;
 use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::router::OpenApiRouter;
@@ -45,12 +46,12 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
 async fn list_jobs(app: App, headers: HeaderMap, _: NoParameters) -> ApiResult<Json<JobList>> {
     let jobs = app.jobs()?;
     let mut list = blocking(move || Ok::<_, JobError>(jobs.list())).await?;
-    list.jobs = list.jobs.into_iter().map(|job| for_caller(&app, &headers, job)).collect();
+    list.jobs = list.jobs.into_iter().map(|job| redacted_for_caller(&app, &headers, job)).collect();
     Ok(Json(list))
 }
 
 /// Hides the parameters of a job's URL from a caller who may not change the job.
-fn for_caller(app: &App, headers: &HeaderMap, mut job: Job) -> Job {
+fn redacted_for_caller(app: &App, headers: &HeaderMap, mut job: Job) -> Job {
     if app.access.authorise(headers, Role::Publish).is_err() {
         job.definition.from = without_parameters(&job.definition.from);
     }
@@ -58,9 +59,9 @@ fn for_caller(app: &App, headers: &HeaderMap, mut job: Job) -> Job {
 }
 
 /// Names the job's file and source in the audit log.
-fn audited(about: &About, job: Job) -> Json<Job> {
-    about.file(job.definition.label());
-    about.set_target(&job.definition.from);
+fn audit_and_respond(audit: &About, job: Job) -> Json<Job> {
+    audit.file(job.definition.label());
+    audit.set_target(&job.definition.from);
     Json(job)
 }
 
@@ -72,13 +73,13 @@ struct RulesOf {
 }
 
 /// The settings that a job takes over from another.
-struct Copied {
+struct CopiedSettings {
     rules: RedactionChange,
     table: Option<String>,
 }
 
 impl RulesOf {
-    async fn read(app: &App, parameters: &mut Parameters) -> ApiResult<Option<Copied>> {
+    async fn read(app: &App, parameters: &mut Parameters) -> ApiResult<Option<CopiedSettings>> {
         let parameter = Self { rules_of: parameters.one("rules_of")? };
         let Some(id) = parameter.rules_of else { return Ok(None) };
         let jobs = app.jobs()?;
@@ -86,8 +87,8 @@ impl RulesOf {
 
         let dataset = app.publisher.own_dataset(original.dataset.parse()?).await?;
         let table = grouping::table_of_job(&app.publisher, dataset, &original).await?;
-        let scope = redaction::scope(app, dataset, Some(original.file)).await?;
-        Ok(Some(Copied { rules: app.publisher.rules_like(dataset, scope).await?, table }))
+        let scope = redaction::resolve_scope(app, dataset, Some(original.file)).await?;
+        Ok(Some(CopiedSettings { rules: app.publisher.rules_like(dataset, scope).await?, table }))
     }
 }
 
@@ -118,26 +119,26 @@ struct JobPreview {
 )]
 async fn preview_job(
     app: App,
-    Extension(about): Extension<About>,
+    Extension(audit): Extension<About>,
     mut parameters: Parameters,
     headers: HeaderMap,
     body: Body,
 ) -> ApiResult<Json<JobPreview>> {
     let language = parameters.language()?;
-    let stated = RedactParameter::read(&mut parameters)?;
+    let stated_rules = RedactParameter::read(&mut parameters)?;
     let copied = RulesOf::read(&app, &mut parameters).await?;
     let mut job: NewJob = sent(parameters, &headers, body).await?;
-    about.file(job.label());
-    about.set_target(&job.from);
+    audit.file(job.label());
+    audit.set_target(&job.from);
 
     let dataset = app.publisher.own_dataset(job.dataset.parse()?).await?;
     let mut options = EditionOptions::new(Some(dataset), &job.file, Submitter::Job, language);
-    options.redaction = stated.or(copied.map(|copied| copied.rules));
+    options.redaction = stated_rules.or(copied.map(|copied| copied.rules));
     job.dataset = dataset.to_string();
     let (plan, ending) = Box::pin(app.jobs()?.dry_run(job, options)).await?;
     let ending = ending.map(|ending| in_language(&ending.description(), language));
     let would_publish = matches!(plan.verdict(), Ok(Verdict::Publish));
-    let (plan, tables) = schemas::describe(plan).await?;
+    let (plan, tables) = schemas::describe_tables(plan).await?;
     Ok(Json(JobPreview {
         would_publish,
         ending,
@@ -159,7 +160,7 @@ async fn preview_job(
 )]
 async fn add_job(
     app: App,
-    Extension(about): Extension<About>,
+    Extension(audit): Extension<About>,
     mut parameters: Parameters,
     headers: HeaderMap,
     body: Body,
@@ -170,25 +171,42 @@ async fn add_job(
     let new: NewJob = sent(parameters, &headers, body).await?;
     let dataset = app.publisher.own_dataset(new.dataset.parse()?).await?;
 
-    if let Some(Copied { rules, table }) = copied {
+    // The rules and the table come first, because a stored job runs at once.
+    if let Some(CopiedSettings { rules, table }) = copied {
         part_of = part_of.or(table);
-        app.jobs()?.check(&new, Some(dataset))?;
-        let mut options =
-            EditionOptions::new(Some(dataset), &new.file, Submitter::Job, Language::English);
-        options.redaction = Some(rules);
-        app.publisher.redact_future_file(dataset, options, true).await?;
+        store_rules_for_job(&app, dataset, &new, rules).await?;
     }
-    let mut table = dela_protocol::api::TableChange::default();
-    table.table = part_of;
-    table.periods = periods;
-    table.snapshots = snapshots;
-    if table.table.is_some() || table.periods.is_some() || table.snapshots.is_some() {
-        // The table comes first, because a stored job runs at once. Signing it again changes nothing,
-        // so the request can be repeated. A job that would be refused must not leave a table behind.
+    if part_of.is_some() || periods.is_some() || snapshots.is_some() {
+        let mut change = dela_protocol::api::TableChange::default();
+        change.table = part_of;
+        change.periods = periods;
+        change.snapshots = snapshots;
+        // A job that would be refused must not leave a table behind. Signing the table again
+        // changes nothing, so the request can be repeated.
         app.jobs()?.check_in_place_of(&new, Some(dataset), None)?;
-        grouping::add_job(&app.publisher, dataset, &new, table).await?;
+        grouping::add_job(&app.publisher, dataset, &new, change).await?;
     }
-    Ok((StatusCode::CREATED, audited(&about, app.jobs()?.add(new, dataset, false).await?)))
+
+    let is_published = false;
+    let job = app.jobs()?.add(new, dataset, is_published).await?;
+    Ok((StatusCode::CREATED, audit_and_respond(&audit, job)))
+}
+
+/// Stores the redaction rules for the file of a new job, unless the job would be refused.
+async fn store_rules_for_job(
+    app: &App,
+    dataset: EntityId,
+    job: &NewJob,
+    rules: RedactionChange,
+) -> ApiResult<()> {
+    app.jobs()?.check(job, Some(dataset))?;
+
+    let mut options =
+        EditionOptions::new(Some(dataset), &job.file, Submitter::Job, Language::English);
+    options.redaction = Some(rules);
+    let allows_unknown_name = true;
+    app.publisher.redact_future_file(dataset, options, allows_unknown_name).await?;
+    Ok(())
 }
 
 /// Get a job
@@ -208,7 +226,7 @@ async fn get_job(
 ) -> ApiResult<Json<Job>> {
     let jobs = app.jobs()?;
     let job = blocking(move || jobs.get(&id)).await?;
-    Ok(Json(for_caller(&app, &headers, job)))
+    Ok(Json(redacted_for_caller(&app, &headers, job)))
 }
 
 /// Change, pause or resume a job
@@ -223,13 +241,13 @@ async fn get_job(
 )]
 async fn change_job(
     app: App,
-    Extension(about): Extension<About>,
+    Extension(audit): Extension<About>,
     Segment(id): Segment,
     _: NoParameters,
     JsonBody(change): JsonBody<JobChange>,
 ) -> ApiResult<Json<Job>> {
     let jobs = app.jobs()?;
-    blocking(move || jobs.change(&id, change)).await.map(|job| audited(&about, job))
+    blocking(move || jobs.change(&id, change)).await.map(|job| audit_and_respond(&audit, job))
 }
 
 /// Remove a job
@@ -245,12 +263,12 @@ async fn change_job(
 )]
 async fn remove_job(
     app: App,
-    Extension(about): Extension<About>,
+    Extension(audit): Extension<About>,
     Segment(id): Segment,
     _: NoParameters,
 ) -> ApiResult<Json<Job>> {
     let jobs = app.jobs()?;
-    blocking(move || jobs.remove(&id)).await.map(|job| audited(&about, job))
+    blocking(move || jobs.remove(&id)).await.map(|job| audit_and_respond(&audit, job))
 }
 
 /// Run a job now

@@ -71,7 +71,7 @@ async fn keep(
     Segment(id): Segment,
     parameters: Parameters,
 ) -> ApiResult<Json<KeptEditions>> {
-    change(app, &id, parameters, true).await
+    set_kept(app, &id, parameters, true).await
 }
 
 /// Stop keeping an edition
@@ -95,17 +95,17 @@ async fn stop_keeping(
     Segment(id): Segment,
     parameters: Parameters,
 ) -> ApiResult<Json<KeptEditions>> {
-    change(app, &id, parameters, false).await
+    set_kept(app, &id, parameters, false).await
 }
 
-async fn change(
+async fn set_kept(
     app: App,
     id: &str,
     mut parameters: Parameters,
     is_kept: bool,
 ) -> ApiResult<Json<KeptEditions>> {
-    let name = files::named(&mut parameters)?;
-    let edition = named_edition(&mut parameters)?;
+    let name = files::required_file_name(&mut parameters)?;
+    let edition = required_edition(&mut parameters)?;
     parameters.finish()?;
 
     let dataset = app.publisher.own_dataset(id.parse::<DatasetName>()?).await?;
@@ -116,7 +116,7 @@ async fn change(
 }
 
 /// Takes the required parameter `edition`.
-pub(super) fn named_edition(parameters: &mut Parameters) -> ApiResult<FileId> {
+pub(super) fn required_edition(parameters: &mut Parameters) -> ApiResult<FileId> {
     parameters.parsed("edition", "the hash of an edition")?.ok_or_else(|| {
         let hint = "add ?edition=HASH; GET /api/v1/datasets/{id}/files lists the editions";
         ApiError::bad_request("no edition is named", hint)

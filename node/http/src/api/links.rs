@@ -40,35 +40,51 @@ pub(crate) struct ClosedPxWebLink {
     is_verified: bool,
 }
 
-/// Lists all links or only the broken ones. `of_listed` selects those of listed datasets, or the
-/// others. It reads the disk.
-fn list(
-    app: &App,
-    only_gone: bool,
+impl From<ClosedLink> for ClosedPxWebLink {
+    fn from(ClosedLink { address, dataset, successor, .. }: ClosedLink) -> Self {
+        Self {
+            address,
+            dataset,
+            is_verified: successor.as_ref().is_some_and(|successor| successor.is_verified),
+            successor: successor.map(|successor| successor.address),
+        }
+    }
+}
+
+/// Selects links. The default is all of them.
+#[derive(Debug, Clone, Copy, Default)]
+struct LinkFilter {
+    only_broken: bool,
+    /// Whether to select the links of listed datasets, or the others.
     of_listed: Option<bool>,
-) -> ApiResult<Extended<LinkList, LinkAdvice>> {
+}
+
+impl LinkFilter {
+    fn accepts(self, state: LinkState) -> bool {
+        // A listed file goes at its first failure, so its link counts as broken from then on.
+        let is_broken = state == LinkState::Gone
+            || (state == LinkState::Failing && self.of_listed == Some(true));
+        is_broken || !self.only_broken
+    }
+}
+
+/// Lists the selected links. It reads the disk.
+fn list_links(app: &App, filter: LinkFilter) -> ApiResult<Extended<LinkList, LinkAdvice>> {
     let links = app.links()?;
-    let mut base = match of_listed {
+    let mut list = match filter.of_listed {
         None => links.list(),
         Some(true) => links.listed_list(),
         Some(false) => links.own_list(),
     };
+    list.links.retain(|link| filter.accepts(link.state));
 
-    // A listed file goes at its first failure, so its link counts as broken from then on.
-    let is_broken = |state| {
-        state == LinkState::Gone || (state == LinkState::Failing && of_listed == Some(true))
+    let closed = links.closed().into_iter().filter(|link| link.is_gone || !filter.only_broken);
+    let listed_files = app.index.listed_files()?;
+    let advice = LinkAdvice {
+        closed_pxweb_links: closed.map(ClosedPxWebLink::from).collect(),
+        listed_files: (listed_files.links > 0).then_some(listed_files),
     };
-    base.links.retain(|link| !only_gone || is_broken(link.state));
-
-    let closed = links.closed().into_iter().filter(|link| !only_gone || link.is_gone);
-    let closed = closed.map(|ClosedLink { address, dataset, successor, .. }| ClosedPxWebLink {
-        address,
-        dataset,
-        is_verified: successor.as_ref().is_some_and(|successor| successor.is_verified),
-        successor: successor.map(|successor| successor.address),
-    });
-    let listed_files = Some(app.index.listed_files()?).filter(|files| files.links > 0);
-    Ok(Extended { base, more: LinkAdvice { closed_pxweb_links: closed.collect(), listed_files } })
+    Ok(Extended { base: list, more: advice })
 }
 
 /// List the agency's links
@@ -93,10 +109,10 @@ pub(crate) async fn links(
     app: App,
     mut parameters: Parameters,
 ) -> ApiResult<Json<Extended<LinkList, LinkAdvice>>> {
-    let gone = parameters.flag("gone")?;
+    let only_broken = parameters.flag("gone")?;
     let of_listed = parameters.parsed("listed", "true or false")?;
     parameters.finish()?;
-    blocking(move || list(&app, gone, of_listed)).await.map(Json)
+    blocking(move || list_links(&app, LinkFilter { only_broken, of_listed })).await.map(Json)
 }
 
 /// Turn link checking on or off
@@ -117,7 +133,7 @@ pub(crate) async fn set_link_checking(
     JsonBody(change): JsonBody<LinksChange>,
 ) -> ApiResult<Json<Extended<LinkList, LinkAdvice>>> {
     app.set_link_checking(change.is_on).await?;
-    blocking(move || list(&app, false, None)).await.map(Json)
+    blocking(move || list_links(&app, LinkFilter::default())).await.map(Json)
 }
 
 /// Fetch links now

@@ -49,7 +49,7 @@ pub(super) struct PartPeriod {
 }
 
 /// Reads the parameters of [`PartOf`] and [`PartPeriod`].
-pub(super) fn read_place(
+pub(super) fn read_table_and_period(
     parameters: &mut Parameters,
     options: &mut EditionOptions,
 ) -> ApiResult<()> {
@@ -78,61 +78,64 @@ impl JobPeriods {
 }
 
 fn calendar_view(calendar: &Calendar) -> TableCalendar {
-    let covered = calendar.covered_days();
-    let period = |period: CalendarPeriod<'_>| {
+    let covered_days = calendar.covered_days();
+    let period_view = |period: CalendarPeriod<'_>| {
         let mut view = TablePeriod::default();
         view.period = period_label(period.days);
-        period.state.name().clone_into(&mut view.state);
+        view.state = period.state.name().into();
         view.files = period.parts.iter().map(|part| part.file.clone()).collect();
         if period.state == PeriodState::Partial {
-            view.days = intervals(&covered.intersection(&period.days.into()));
+            view.days = intervals(&covered_days.intersection(&period.days.into()));
         }
         view
     };
 
     let mut view = TableCalendar::default();
-    calendar.length.name().clone_into(&mut view.length);
+    view.length = calendar.length.name().into();
     view.snapshots = calendar.has_snapshots;
-    view.periods = calendar.periods().into_iter().map(period).collect();
+    view.periods = calendar.periods().into_iter().map(period_view).collect();
     view.undated.clone_from(&calendar.undated);
     view
 }
 
 /// Returns the stated tables as the API lists them.
-pub(super) fn views(groups: &FileGroups<'_>, urls: Urls<'_>) -> Vec<MultiFileTableView> {
-    let views = groups.listed_tables().map(|stated| {
+pub(super) fn table_views(groups: &FileGroups<'_>, urls: Urls<'_>) -> Vec<MultiFileTableView> {
+    let views = groups.listed_tables().map(|declared| {
         let mut view = MultiFileTableView::default();
-        view.name.clone_from(&stated.name);
-        let table = groups.table(&stated.name);
-        view.urls = urls.of_table(table.as_ref().map_or(&stated.name, |table| &table.address));
+        view.name.clone_from(&declared.name);
+        let table = groups.table(&declared.name);
+        let address = table.as_ref().map_or(&declared.name, |table| &table.address);
+        view.urls = urls.of_table(address);
         view.files = table.map_or_default(|table| table.files);
-        view.patterns.clone_from(&stated.patterns);
-        view.renamed = stated.renamed.iter().cloned().collect();
+        view.patterns.clone_from(&declared.patterns);
+        view.renamed = declared.renamed.iter().cloned().collect();
         view
     });
     views.collect()
 }
 
-async fn listing(
+async fn respond_with_tables(
     app: App,
-    here: PublicAddress,
+    base_url: PublicAddress,
     name: DatasetName,
 ) -> ApiResult<Json<DatasetTables>> {
     blocking(move || -> ApiResult<_> {
         let view = app.index.dataset(&name)?;
         let groups = app.index.file_groups(&view)?;
-        let names = view.files.iter().map(|file| &file.name);
 
         let mut listing = DatasetTables::default();
-        listing.tables = views(&groups, Urls { here: &here, dataset: view.summary.id });
+        listing.tables =
+            table_views(&groups, Urls { base_url: &base_url, dataset: view.summary.id });
         for listed in &mut listing.tables {
             let Some(table) = groups.table(&listed.name) else { continue };
             let proposed = app.publisher.review().proposed_calendar(&groups, &table)?;
             listed.calendar = table.calendar.as_ref().map(calendar_view);
             listed.proposed_calendar = proposed.as_ref().map(calendar_view);
         }
+
+        let file_names = view.files.iter().map(|file| &file.name);
         listing.separate =
-            names.filter(|name| groups.grouping().is_separate(name)).cloned().collect();
+            file_names.filter(|name| groups.grouping().is_separate(name)).cloned().collect();
         listing.undecided = groups.undecided().into_iter().map(str::to_owned).collect();
         Ok(Json(listing))
     })
@@ -153,10 +156,10 @@ async fn listing(
 async fn list_tables(
     app: App,
     Segment(id): Segment,
-    here: PublicAddress,
+    base_url: PublicAddress,
     _: NoParameters,
 ) -> ApiResult<Json<DatasetTables>> {
-    listing(app, here, id.parse()?).await
+    respond_with_tables(app, base_url, id.parse()?).await
 }
 
 /// State which files are one table
@@ -178,12 +181,12 @@ async fn list_tables(
 async fn change_tables(
     app: App,
     Segment(id): Segment,
-    here: PublicAddress,
+    base_url: PublicAddress,
     _: NoParameters,
     JsonBody(change): JsonBody<TableChange>,
 ) -> ApiResult<Json<DatasetTables>> {
     let dataset = app.publisher.own_dataset(id.parse()?).await?;
     let publisher = app.publisher.clone();
     run_to_completion(async move { grouping::change(&publisher, dataset, change).await }).await?;
-    listing(app, here, DatasetName::Id(dataset)).await
+    respond_with_tables(app, base_url, DatasetName::Id(dataset)).await
 }

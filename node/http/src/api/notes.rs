@@ -103,7 +103,7 @@ pub(crate) async fn note(
 )]
 pub(crate) async fn write(
     app: App,
-    Extension(about): Extension<About>,
+    Extension(audit): Extension<About>,
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
@@ -113,6 +113,6 @@ pub(crate) async fn write(
     let publisher = app.publisher.clone();
     let report =
         run_to_completion(async move { publisher.note_with_warnings(new, dry_run).await }).await?;
-    about.set_target(report.id);
+    audit.set_target(report.id);
     Ok(Json(report))
 }

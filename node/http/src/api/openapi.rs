@@ -2,7 +2,7 @@
 //!
 //! Invariants:
 //! - The document allows no more than the server accepts. The valid values of a parameter are
-//!   defined here once, for every operation that uses it ([`narrow`]).
+//!   defined here once, for every operation that uses it ([`narrow_parameter`]).
 //! - Every error response is described as a problem. An annotation lists only the status and the
 //!   description of a specific error, and [`complete`] adds the rest.
 //! - Every operation sets its `operation_id` explicitly. Generated clients use the ids as method
@@ -82,10 +82,10 @@ pub(crate) fn complete(mut api: OpenApi) -> OpenApi {
         let PathItem { get, put, post, delete, patch, head, options, .. } = item;
         for operation in [get, put, post, delete, patch, head, options].into_iter().flatten() {
             describe_errors(operation);
-            bodies::describe(path, operation);
+            bodies::replace_placeholders(path, operation);
             for parameter in operation.parameters.iter_mut().flatten() {
                 if let RefOr::T(parameter) = parameter {
-                    narrow(path, parameter);
+                    narrow_parameter(path, parameter);
                 }
             }
         }
@@ -97,11 +97,14 @@ pub(crate) fn complete(mut api: OpenApi) -> OpenApi {
 /// Removes `allowEmptyValue` from the parameters of writes that refuse an empty value.
 fn forbid_empty_values(path: &str, item: &mut PathItem) {
     let PathItem { put, post, patch, delete, .. } = item;
-    for (write, is_deletion) in [(put, false), (post, false), (patch, false), (delete, true)] {
-        for parameter in write.iter_mut().flat_map(|write| &mut write.parameters).flatten() {
+    let writes = [(put, false), (post, false), (patch, false), (delete, true)];
+    for (operation, is_deletion) in writes {
+        let Some(operation) = operation else { continue };
+        for parameter in operation.parameters.iter_mut().flatten() {
             if let RefOr::T(parameter) = parameter
                 && refuses_empty(is_deletion, path, &parameter.name)
             {
+                // `allowEmptyValue` is a parameter's only extension.
                 parameter.extensions = None;
             }
         }
@@ -126,7 +129,7 @@ fn describe_errors(operation: &mut Operation) {
 }
 
 /// Narrows the schema of a parameter to the values that the server accepts.
-fn narrow(path: &str, parameter: &mut Parameter) {
+fn narrow_parameter(path: &str, parameter: &mut Parameter) {
     let is_list = matches!(parameter.schema, Some(RefOr::T(Schema::Array(_))));
     if let Some(schema) = valid_values(path, &parameter.name, is_list) {
         parameter.schema = Some(if is_list {
@@ -136,10 +139,9 @@ fn narrow(path: &str, parameter: &mut Parameter) {
         });
     }
     // HTML forms submit blank fields as empty values. A flag is set by its name alone.
-    if parameter.parameter_in == ParameterIn::Query
-        && !is_flag(parameter)
-        && parameter.name != "sql"
-    {
+    let is_in_query = parameter.parameter_in == ParameterIn::Query;
+    let needs_value = parameter.name == "sql";
+    if is_in_query && !is_flag(parameter) && !needs_value {
         parameter.extensions = Some([("allowEmptyValue", true)].into_iter().collect());
     }
 }
@@ -151,49 +153,61 @@ fn is_flag(parameter: &Parameter) -> bool {
 
 /// Returns the schema of a parameter that is restricted to certain words or to a pattern.
 fn valid_values(path: &str, name: &str, is_list: bool) -> Option<ObjectBuilder> {
-    let text = || ObjectBuilder::new().schema_type(Type::String);
-    let words = |words: Vec<&'static str>| Some(text().enum_values(Some(words)));
-    let pattern = |pattern: String| Some(text().pattern(Some(pattern)));
-    let format = |name: &str| Some(text().format(Some(SchemaFormat::Custom(name.to_owned()))));
-    let digits = |bytes: usize| format!("^[0-9a-fA-F]{{{}}}$", bytes * 2);
-    let sends_file = ["/api/v1/check", "/api/v1/datasets", "/api/v1/imports"].contains(&path);
-
-    match (name, is_list) {
-        ("profile", false) => words(Profile::NAMES.map(|(name, _)| name).to_vec()),
-        ("language", false) => words(vec![Language::Swedish.tag(), Language::English.tag()]),
-        ("quality", true) => words(Rating::ALL.map(Rating::name).to_vec()),
-        ("format", false) if path == "/api/v1/inventory" => words(vec!["xlsx", "csv"]),
-        ("format", false) if sends_file => words(Form::ALL.map(Form::name).to_vec()),
-        ("format", false) => words(Format::ALL.map(Format::name).to_vec()),
-        ("api" | "has_table", false) => {
-            Some(ObjectBuilder::new().schema_type(Type::Boolean).enum_values(Some([true])))
-        }
-        ("rule", false) => words(RULES.map(|(name, _)| name).to_vec()),
-        ("base", false) => format("uri"),
-        ("modified_since", false) => format("date-time"),
-        // Each list has its own kind of cursor.
-        ("after", false) => match path {
-            "/api/v1/datasets" | "/api/v1/notes" => pattern("^[A-Za-z0-9_-]+$".to_owned()),
-            "/api/v1/datasets.csv" | "/api/v1/specifications" | "/catalog" => {
-                pattern(digits(EntityId::BYTES))
-            }
-            "/api/v1/events" | "/api/v1/events/batch" | "/api/v1/trace" => None,
-            _ if path.starts_with("/api/v1/replicas/") => {
-                pattern("^[0-9]+(-[0-9a-f]+){3}$".to_owned())
-            }
-            _ => pattern(digits(AgencyId::BYTES)),
-        },
-        ("id", false)
-            if ["/api/v1/datasets/", "/api/v1/notes/", "/api/v1/replicas/rules/datasets/"]
-                .iter()
-                .any(|prefix| path.starts_with(prefix)) =>
-        {
-            // An id, at least its first 8 digits, or an IRI.
-            pattern(format!("^([0-9a-fA-F]{{8,{}}}|[a-z]+:.+)$", EntityId::BYTES * 2))
-        }
-        ("Last-Event-ID", false) => {
-            Some(ObjectBuilder::new().schema_type(Type::Integer).minimum(Some(0)))
-        }
-        _ => None,
+    if is_list {
+        return (name == "quality").then(|| one_of(Rating::ALL.map(Rating::name)));
     }
+    let sends_file = ["/api/v1/check", "/api/v1/datasets", "/api/v1/imports"].contains(&path);
+    let names_entry = ["/api/v1/datasets/", "/api/v1/notes/", "/api/v1/replicas/rules/datasets/"]
+        .iter()
+        .any(|prefix| path.starts_with(prefix));
+
+    let schema = match name {
+        "profile" => one_of(Profile::NAMES.map(|(name, _)| name)),
+        "language" => one_of([Language::Swedish.tag(), Language::English.tag()]),
+        "format" if path == "/api/v1/inventory" => one_of(["xlsx", "csv"]),
+        "format" if sends_file => one_of(Form::ALL.map(Form::name)),
+        "format" => one_of(Format::ALL.map(Format::name)),
+        "api" | "has_table" => {
+            ObjectBuilder::new().schema_type(Type::Boolean).enum_values(Some([true]))
+        }
+        "rule" => one_of(RULES.map(|(name, _)| name)),
+        "base" => text_with_format("uri"),
+        "modified_since" => text_with_format("date-time"),
+        "after" => text_matching(cursor_pattern(path)?),
+        // An id, at least its first 8 digits, or an IRI.
+        "id" if names_entry => {
+            text_matching(format!("^([0-9a-fA-F]{{8,{}}}|[a-z]+:.+)$", EntityId::BYTES * 2))
+        }
+        "Last-Event-ID" => ObjectBuilder::new().schema_type(Type::Integer).minimum(Some(0)),
+        _ => return None,
+    };
+    Some(schema)
+}
+
+/// Returns the pattern of a list's `after` parameter, unless that is a number.
+fn cursor_pattern(path: &str) -> Option<String> {
+    let hex_id = |bytes: usize| format!("^[0-9a-fA-F]{{{}}}$", bytes * 2);
+    match path {
+        "/api/v1/datasets" | "/api/v1/notes" => Some("^[A-Za-z0-9_-]+$".to_owned()),
+        "/api/v1/datasets.csv" | "/api/v1/specifications" | "/catalog" => {
+            Some(hex_id(EntityId::BYTES))
+        }
+        // These cursors are plain numbers.
+        "/api/v1/events" | "/api/v1/events/batch" | "/api/v1/trace" => None,
+        _ if path.starts_with("/api/v1/replicas/") => Some("^[0-9]+(-[0-9a-f]+){3}$".to_owned()),
+        _ => Some(hex_id(AgencyId::BYTES)),
+    }
+}
+
+fn one_of(words: impl IntoIterator<Item = &'static str>) -> ObjectBuilder {
+    ObjectBuilder::new().schema_type(Type::String).enum_values(Some(words))
+}
+
+fn text_matching(pattern: String) -> ObjectBuilder {
+    ObjectBuilder::new().schema_type(Type::String).pattern(Some(pattern))
+}
+
+fn text_with_format(name: &str) -> ObjectBuilder {
+    let format = SchemaFormat::Custom(name.to_owned());
+    ObjectBuilder::new().schema_type(Type::String).format(Some(format))
 }

@@ -63,7 +63,9 @@ pub(crate) async fn metrics(app: App) -> ApiResult<Response> {
         let (health, problems) = app.reporter().health_with(&status, Language::English);
 
         app.metrics.set_problems(&KINDS, &problems.counts);
-        if !health.more.checks.iter().any(|check| check.part == "links") {
+        // Link checking can be turned off, and its last state must not stay in the metrics.
+        let checks_links = health.more.checks.iter().any(|check| check.part == "links");
+        if !checks_links {
             app.metrics.remove_health("links");
         }
         for check in &health.more.checks {

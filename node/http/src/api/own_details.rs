@@ -49,7 +49,7 @@ impl AgencyDetails {
     }
 }
 
-fn service(app: &App) -> ApiResult<OwnDetails> {
+fn details_service(app: &App) -> ApiResult<OwnDetails> {
     let missing =
         || ApiError::unavailable("this node stores no agency details", "use its settings");
     app.own_details.clone().ok_or_else(missing)
@@ -66,7 +66,7 @@ fn service(app: &App) -> ApiResult<OwnDetails> {
 )]
 pub(crate) async fn get(app: App, _: NoParameters) -> ApiResult<Json<AgencyDetails>> {
     let portal_urls = dela_core::site::national::urls_at_hubs(&app.index).unwrap_or_default();
-    let current = blocking(move || service(&app).map(|details| details.current())).await?;
+    let current = blocking(move || details_service(&app).map(|details| details.current())).await?;
     let mut details = AgencyDetails { portal_urls, ..AgencyDetails::default() };
     for (field, value) in details.fields() {
         *value = current.get(field).map(str::to_owned);
@@ -90,21 +90,21 @@ pub(crate) async fn change(
     app: App,
     JsonBody(mut changed): JsonBody<AgencyDetails>,
 ) -> ApiResult<Json<AgencyDetails>> {
-    let mut typed = Details::default();
+    let mut new_details = Details::default();
     for (field, value) in changed.fields() {
-        typed.set(field, value.take());
+        new_details.set(field, value.take());
     }
-    match service(&app)?.save(typed, LogoChange::Keep, now()).await {
+    match details_service(&app)?.save(new_details, LogoChange::Keep, now()).await {
         Ok(()) => get(app, NoParameters).await,
         Err(SaveError::Invalid(faults)) => {
-            let faults: Vec<String> = faults.into_iter().map(explain).collect();
+            let faults: Vec<String> = faults.into_iter().map(explain_fault).collect();
             Err(ApiError::new(Kind::BadContent, faults.join("; "), "nothing was changed"))
         }
         Err(error @ SaveError::Disk(_)) => Err(ApiError::internal_for_operator(&error)),
     }
 }
 
-fn explain((field, fault): (Field, Fault)) -> String {
+fn explain_fault((field, fault): (Field, Fault)) -> String {
     let name = field.key();
     let example = match field {
         Field::OrganisationNumber => "ten digits, as NNNNNN-NNNN",

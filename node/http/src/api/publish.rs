@@ -1,7 +1,7 @@
 //! API endpoints for publishing, editing and withdrawing a dataset, and withdrawing everything.
 
 use axum::Json;
-use axum::body::Body;
+use axum::body::{Body, Bytes};
 use axum::extract::Extension;
 use axum::http::HeaderMap;
 use axum::http::header::ETAG;
@@ -10,8 +10,8 @@ use dela_catalogue::reading::Place;
 use dela_core::files::uploads::UploadId;
 use dela_core::publish::community::specifications::Joining;
 use dela_core::publish::{
-    DatasetFields, EditionOptions, EditionPlan, EntryChange, ImportOutcome, WriteOptions,
-    WrittenEntry,
+    DatasetFields, EditionOptions, EditionPlan, EntryChange, ImportOutcome, Publisher,
+    WriteOptions, WrittenEntry,
 };
 use dela_core::query::DatasetName;
 use dela_protocol::api::{
@@ -22,9 +22,9 @@ use serde_json::{Map, Value};
 use super::check::check_options;
 use super::datasets::TaggedDataset;
 use super::imports::format_and_base;
-use super::multi_file::{PartOf, PartPeriod, read_place};
+use super::multi_file::{PartOf, PartPeriod, read_table_and_period};
 use super::redaction::RedactParameter;
-use super::schemas::{PROGRAM, Supplied, TableNotices};
+use super::schemas::{PROGRAM, SuppliedSchemas, TableNotices};
 use super::{files, uploads};
 use crate::app::App;
 use crate::error::{ApiError, ApiResult};
@@ -93,40 +93,50 @@ const REASON_CHARS_MAX: usize = 1_000;
 )]
 pub(crate) async fn publish(
     app: App,
-    Extension(about): Extension<About>,
+    Extension(audit): Extension<About>,
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
 ) -> ApiResult<Response> {
     let options = write_options(&mut parameters, &headers)?;
     let bytes = body(&headers, stream, JSON_BYTES_MAX).await?;
-    let is_json = match media_type(&headers).map(str::to_ascii_lowercase).as_deref() {
-        Some("application/json") => true,
-        // Clients send these when their user has named no type, as with `curl -d`.
-        None | Some("application/x-www-form-urlencoded" | "text/plain") => is_plain_object(&bytes),
-        Some(_) => false,
-    };
 
-    let (written, notices) = if is_json {
+    let (written, notices) = if is_json_body(&headers, &bytes) {
         let file = AttachedFile::read(&mut parameters, &options)?;
         parameters.finish()?;
-        let (dataset, details) = new_dataset(&bytes)?;
+        let (dataset, details) = parse_new_dataset(&bytes)?;
         let fields = app.publisher.dataset_fields(dataset, details).await?;
         run_to_completion(Box::pin(publish_fields(app.clone(), fields, file, options))).await?
     } else {
         let (form, base) = format_and_base(&mut parameters, &headers)?;
         parameters.finish()?;
         let place = Place::File { form, base, is_whole: true };
-        let publisher = app.publisher.clone();
-        let work = async move {
-            let change = publisher.read_entry(bytes, place, options.check, options.strict).await?;
-            // The file has been validated as a whole.
-            publisher.write_entry(change, WriteOptions { strict: false, ..options }, None).await
-        };
+        let work = publish_rdf(app.publisher.clone(), bytes, place, options);
         (run_to_completion(Box::pin(work)).await?, TableNotices::default())
     };
-    about.set_target(written.report.id);
-    respond(app, written, notices).await
+    audit.set_target(written.report.id);
+    respond_with_report(app, written, notices).await
+}
+
+fn is_json_body(headers: &HeaderMap, body: &[u8]) -> bool {
+    match media_type(headers).map(str::to_ascii_lowercase).as_deref() {
+        Some("application/json") => true,
+        // Clients send these when their user has named no type, as with `curl -d`.
+        None | Some("application/x-www-form-urlencoded" | "text/plain") => is_plain_object(body),
+        Some(_) => false,
+    }
+}
+
+async fn publish_rdf(
+    publisher: Publisher,
+    rdf: Bytes,
+    place: Place,
+    options: WriteOptions,
+) -> ApiResult<WrittenEntry> {
+    let change = publisher.read_entry(rdf, place, options.check, options.strict).await?;
+    // The file has been validated as a whole.
+    let options = WriteOptions { strict: false, ..options };
+    Ok(publisher.write_entry(change, options, None).await?)
 }
 
 fn write_options(parameters: &mut Parameters, headers: &HeaderMap) -> ApiResult<WriteOptions> {
@@ -149,14 +159,14 @@ struct AttachedFile {
 impl AttachedFile {
     fn read(parameters: &mut Parameters, write: &WriteOptions) -> ApiResult<Option<Self>> {
         let anyway = parameters.flag("anyway")?;
-        let Some(upload) = uploads::named(parameters)? else { return Ok(None) };
-        let name = files::named(parameters)?;
+        let Some(upload) = uploads::upload_parameter(parameters)? else { return Ok(None) };
+        let name = files::required_file_name(parameters)?;
         let mut options = EditionOptions::new(None, &name, PROGRAM, write.check.language);
         options.anyway = anyway;
         options.dry_run = write.dry_run;
         options.redaction = RedactParameter::read(parameters)?;
-        read_place(parameters, &mut options)?;
-        Ok(Some(Self { upload, schema: Supplied::named(parameters)?, options }))
+        read_table_and_period(parameters, &mut options)?;
+        Ok(Some(Self { upload, schema: SuppliedSchemas::upload_parameter(parameters)?, options }))
     }
 
     /// Plans the file's edition, unless an earlier request has shared this upload.
@@ -166,16 +176,18 @@ impl AttachedFile {
         fields: &mut DatasetFields,
     ) -> ApiResult<Option<(EditionPlan, TableNotices)>> {
         let Self { upload, schema, mut options } = self;
-        let shared = app.publisher.shared_upload(fields.id, options.name.clone(), upload.clone());
-        if let Some(report) = shared.await? {
+
+        // The upload may already have been shared, by a request whose response was lost.
+        let earlier = app.publisher.shared_upload(fields.id, options.name.clone(), upload.clone());
+        if let Some(report) = earlier.await? {
             fields.file = Some(report.edition.file);
             return Ok(None);
         }
 
         options.dataset = fields.exists.then_some(fields.id);
         options.conforms_to.clone_from(&fields.conforms_to);
-        let supplied = Supplied::uploaded(app, schema, options.language).await?;
-        let received = uploads::completed(app, upload.clone()).await?;
+        let supplied = SuppliedSchemas::from_upload(app, schema, options.language).await?;
+        let received = uploads::completed_file(app, upload.clone()).await?;
         let (plan, notices) = supplied.prepare(app, received, options).await?;
         fields.file = Some(plan.file.edition.file);
         uploads::keep_receipt(app, upload, plan.file.edition.file).await?;
@@ -203,12 +215,12 @@ async fn publish_fields(
         None => app.publisher.plan_joining(None, names, options.check.language).await?,
     };
     fields.conforms_to.clone_from(&joining.iris);
-    let written = write(app, EntryChange::Fields(fields), options, plan, joining);
+    let written = write_and_join(app, EntryChange::Fields(fields), options, plan, joining);
     Ok((Box::pin(written).await?, notices.unwrap_or_default()))
 }
 
 /// Writes an entry, and waits until the specifications that it joins list it.
-async fn write(
+async fn write_and_join(
     app: App,
     change: EntryChange,
     options: WriteOptions,
@@ -219,12 +231,17 @@ async fn write(
     if !joining.iris.is_empty() {
         app.publisher.wait_for_participants().await?;
     }
+    // The warnings about joining come first.
     written.report.base.warnings.splice(..0, joining.warnings);
     Ok(written)
 }
 
 /// Responds with the report of a write, and the entity tag of the version that it left.
-async fn respond(app: App, written: WrittenEntry, notices: TableNotices) -> ApiResult<Response> {
+async fn respond_with_report(
+    app: App,
+    written: WrittenEntry,
+    notices: TableNotices,
+) -> ApiResult<Response> {
     let name = DatasetName::Id(written.report.id);
     // The entry may be hidden, or another write may have followed. The version alone then does.
     let current = blocking(move || TaggedDataset::read(&app.index, &name)).await.ok();
@@ -278,25 +295,31 @@ pub(crate) async fn edit(
         patch.conforms_to = Some(joining.iris.clone());
     }
 
-    let work = write(app.clone(), EntryChange::Patch(id, patch), options, None, joining);
+    let work = write_and_join(app.clone(), EntryChange::Patch(id, patch), options, None, joining);
     let written = run_to_completion(Box::pin(work)).await?;
-    respond(app, written, TableNotices::default()).await
+    respond_with_report(app, written, TableNotices::default()).await
 }
 
 /// Parses a new dataset. The released struct rejects unknown fields, so later ones are split off.
-fn new_dataset(bytes: &[u8]) -> ApiResult<(NewDataset, NewDatasetDetails)> {
+fn parse_new_dataset(bytes: &[u8]) -> ApiResult<(NewDataset, NewDatasetDetails)> {
     let mut fields: Map<String, Value> = json(bytes)?;
-    let count = fields.len();
+    let field_count = fields.len();
     fields.retain(|name, _| !NewDatasetDetails::has_field(name));
-    if fields.len() == count {
+    let has_details = fields.len() < field_count;
+    if !has_details {
         return Ok((json(bytes)?, NewDatasetDetails::default()));
     }
-    let released = json(Value::Object(fields).to_string().as_bytes());
-    Ok((released.map_err(|error| error.at_line(None))?, json(bytes)?))
+
+    // `NewDataset` rejects unknown fields, so it is parsed without the details. The line numbers of
+    // that text would mean nothing to the client.
+    let without_details = Value::Object(fields).to_string();
+    let dataset = json(without_details.as_bytes()).map_err(|error| error.at_line(None))?;
+    let details = json(bytes)?;
+    Ok((dataset, details))
 }
 
 /// Returns the `reason` of a withdrawal.
-pub(super) fn reason(parameters: &mut Parameters) -> ApiResult<String> {
+pub(super) fn withdrawal_reason(parameters: &mut Parameters) -> ApiResult<String> {
     let reason = parameters.one("reason")?.unwrap_or_default();
     if reason.chars().count() > REASON_CHARS_MAX {
         let hint = format!("use at most {REASON_CHARS_MAX} characters");
@@ -329,7 +352,7 @@ pub(crate) async fn withdraw(
     headers: HeaderMap,
     mut parameters: Parameters,
 ) -> ApiResult<Json<PublishReport>> {
-    let reason = reason(&mut parameters)?;
+    let reason = withdrawal_reason(&mut parameters)?;
     let language = parameters.language()?;
     parameters.finish()?;
 

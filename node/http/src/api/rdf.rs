@@ -36,26 +36,26 @@ use crate::response::openapi::{NotModified, RdfCatalogue};
 )]
 pub(crate) async fn own_catalogue(
     app: App,
-    here: PublicAddress,
+    base_url: PublicAddress,
     request: ConditionalRequest,
     mut parameters: Parameters,
 ) -> ApiResult<Response> {
-    let named = parameters.one("agency")?;
+    let agency_name = parameters.one("agency")?;
     let (format, profile) = chosen(&mut parameters, &request.headers)?;
     let context = RequestContext::here();
     blocking_large(move || {
-        let agency = match named {
+        let agency = match agency_name {
             Some(name) => app.index.agency_named(&name)?,
             None => app.index.own(),
         };
         let details = app.own_details.as_ref().map_or_default(OwnDetails::current);
-        let export = national::export(&app.index, agency, &details, here.of(""))?;
+        let export = national::export(&app.index, agency, &details, base_url.of(""))?;
 
         let version = version_in(&app, &agency, "portal", (format, profile))?
             .with(format!("{export:?}"))
             .with(national::version(&app.index, &agency)?);
-        let shared = (&app.response_cache, context.as_ref());
-        version.answer_shared(&request, media_type(format), shared, || {
+        let shared_cache = (&app.response_cache, context.as_ref());
+        version.answer_shared(&request, media_type(format), shared_cache, || {
             let (mut descriptions, files) = national::entries(&app.index, &agency)?;
             Ok(export.catalogue(&mut descriptions, &files).in_profile(profile).write(format))
         })

@@ -75,6 +75,15 @@ impl RedactionRule {
             rows: None,
         }
     }
+
+    fn into_rule(self) -> Rule {
+        let mut rule = Rule::new(self.action, self.columns);
+        rule.sheet = self.sheet;
+        for (name, value) in &self.filter {
+            rule = rule.with_condition(name, value);
+        }
+        rule
+    }
 }
 
 /// A change to a file's redaction rules.
@@ -93,16 +102,7 @@ struct NewRedactionRules {
 
 impl From<NewRedactionRules> for RedactionChange {
     fn from(new: NewRedactionRules) -> Self {
-        let rule = |stated: RedactionRule| {
-            let mut rule = Rule::new(stated.action, stated.columns);
-            rule.sheet = stated.sheet;
-            for (name, value) in &stated.filter {
-                rule = rule.with_condition(name, value);
-            }
-            rule
-        };
-
-        let rules = new.rules.into_iter().map(rule).collect();
+        let rules = new.rules.into_iter().map(RedactionRule::into_rule).collect();
         if new.replace {
             Self::Replace(rules)
         } else if new.renamed_columns.is_empty() {
@@ -168,19 +168,23 @@ impl FileRedaction {
 
     /// Describes the rules of a series, with the rows that they have just selected in its files.
     fn of_series(series: SeriesRules, changed: &[ChangedFile], language: Language) -> Self {
-        let counts = || changed.iter().flat_map(|file| &file.rows);
-        let mut listed = series.rules;
-        // A dry run has not stored its rules.
-        for (rule, _) in counts() {
-            if listed.iter().all(|(known, _)| known != rule) {
-                listed.push((rule.clone(), Vec::new()));
+        let rows_by_rule = || changed.iter().flat_map(|file| &file.rows);
+
+        // A dry run has not stored its rules, so they are added here.
+        let mut rules = series.rules;
+        for (rule, _) in rows_by_rule() {
+            let is_stored = rules.iter().any(|(stored, _)| stored == rule);
+            if !is_stored {
+                rules.push((rule.clone(), Vec::new()));
             }
         }
 
         let mut described = Self { is_lost: series.is_lost, ..Self::default() };
-        for (index, (rule, not_in)) in listed.into_iter().enumerate() {
-            let own = counts().filter(|(counted, _)| *counted == rule).map(|(_, rows)| *rows);
-            let rows = own.reduce(usize::saturating_add);
+        for (index, (rule, not_in)) in rules.into_iter().enumerate() {
+            let rows = rows_by_rule()
+                .filter(|(counted_rule, _)| *counted_rule == rule)
+                .map(|(_, rows)| *rows)
+                .reduce(usize::saturating_add);
             described.rules.push(RedactionRule { rows, ..RedactionRule::new(&rule, language) });
             if !not_in.is_empty() {
                 described.partial_rules.push(PartialRule { index, not_in });
@@ -265,7 +269,11 @@ impl RedactedFile {
 }
 
 /// Resolves the parameter `name` to a file or a series.
-pub(crate) async fn scope(app: &App, dataset: EntityId, name: Option<String>) -> ApiResult<Scope> {
+pub(crate) async fn resolve_scope(
+    app: &App,
+    dataset: EntityId,
+    name: Option<String>,
+) -> ApiResult<Scope> {
     Ok(series::scope(&app.publisher, dataset, name, app.folder_files(dataset)).await?)
 }
 
@@ -297,7 +305,7 @@ async fn get_redaction(
     let language = parameters.language()?;
     parameters.finish()?;
     let dataset = app.publisher.own_dataset(id.parse::<DatasetName>()?).await?;
-    let scope = scope(&app, dataset, name).await?;
+    let scope = resolve_scope(&app, dataset, name).await?;
     blocking(move || {
         let redactor = app.publisher.redactor();
         Ok::<_, PublishError>(Json(match scope {
@@ -340,7 +348,7 @@ async fn get_redaction(
 )]
 async fn change_redaction(
     app: App,
-    Extension(about): Extension<About>,
+    Extension(audit): Extension<About>,
     Segment(id): Segment,
     mut parameters: Parameters,
     headers: HeaderMap,
@@ -356,14 +364,14 @@ async fn change_redaction(
     let dataset = app.publisher.own_dataset(id.parse::<DatasetName>()?).await?;
     options.dataset = Some(dataset);
 
-    match scope(&app, dataset, name).await? {
+    let changed = match resolve_scope(&app, dataset, name).await? {
         Scope::File(name) => {
-            about.file(&name);
+            audit.file(&name);
             options.name = name;
             run_to_completion(Box::pin(change_file(app, dataset, options, may_be_future))).await
         }
         Scope::Series(series) => {
-            about.file(NewJob::EVERY_FILE);
+            audit.file(NewJob::EVERY_FILE);
             let has_job = app.jobs().is_ok_and(|jobs| jobs.has_file(dataset, NewJob::EVERY_FILE));
             if series.is_folder && !has_job && !may_be_future {
                 return Err(ApiError::new(
@@ -374,8 +382,8 @@ async fn change_redaction(
             }
             run_to_completion(Box::pin(change_series(app, dataset, series, options))).await
         }
-    }
-    .map(Json)
+    };
+    changed.map(Json)
 }
 
 async fn change_file(
@@ -387,6 +395,7 @@ async fn change_file(
     let language = options.language;
     let publisher = &app.publisher;
     let Some(plan) = publisher.prepare_redaction(options.clone()).await? else {
+        // The file is not shared yet, so only its rules are stored.
         let has_job = app.jobs().is_ok_and(|jobs| jobs.has_file(dataset, &options.name));
         let rules =
             publisher.redact_future_file(dataset, options, may_be_future || has_job).await?;
@@ -432,13 +441,13 @@ async fn change_series(
     blocking(move || {
         let rules = app.publisher.redactor().series_rules(dataset, &series)?;
         let files = changed.iter().map(|file| RedactedFile::new(&app, dataset, file, language));
-        let mut others = app.index.public_files(&app.index.own(), &dataset)?;
-        others.retain(|file| file.has_table() && !series.files.contains(&file.name));
+        let mut other_files = app.index.public_files(&app.index.own(), &dataset)?;
+        other_files.retain(|file| file.has_table() && !series.files.contains(&file.name));
         Ok::<_, PublishError>(ChangedRedaction {
             redaction: FileRedaction::of_series(rules, &changed, language),
             file: None,
             files: files.collect(),
-            other_files: others.into_iter().map(|file| file.name).collect(),
+            other_files: other_files.into_iter().map(|file| file.name).collect(),
         })
     })
     .await

@@ -10,7 +10,7 @@ use dela_protocol::api::{PausedLinkList, RemovalReport};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
 
-use super::files::named;
+use super::files::required_file_name;
 use crate::app::App;
 use crate::error::ApiResult;
 use crate::request::openapi::DatasetPath;
@@ -61,7 +61,7 @@ pub(crate) async fn remove(
     mut parameters: Parameters,
 ) -> ApiResult<Response> {
     let request = RemovalRequest {
-        name: named(&mut parameters)?,
+        name: required_file_name(&mut parameters)?,
         edition: parameters.parsed("edition", "the hash of an edition")?,
         is_personal_data: parameters.flag("personal_data")?,
         dataset: id.parse::<DatasetName>()?,

@@ -191,8 +191,9 @@ async fn list_removals(app: App, mut parameters: Parameters) -> ApiResult<Json<R
     let (request, language) = list_request(parameters)?;
     let report = blocking(move || {
         let mut reporter = app.replica_reporter(language)?;
+        let prefers_rule = false;
         let dataset = match dataset {
-            Some(name) => Some(reporter.find_dataset(&app.index.own_first(name)?, false)?),
+            Some(name) => Some(reporter.find_dataset(&app.index.own_first(name)?, prefers_rule)?),
             None => None,
         };
         let filter = RemovalFilter { dataset, is_unconfirmed };
@@ -202,12 +203,12 @@ async fn list_removals(app: App, mut parameters: Parameters) -> ApiResult<Json<R
 }
 
 /// Parses the rule in a request, and records it in the audit log.
-fn rule_to_set(new: &NewReplicaRule, about: &About) -> ApiResult<RuleChange> {
+fn rule_to_set(new: &NewReplicaRule, audit: &About) -> ApiResult<RuleChange> {
     let Some((word, rule)) = RULES.into_iter().find(|(word, _)| *word == new.rule) else {
         let detail = format!("\"{}\" is not a rule", shown(&new.rule));
         return Err(ApiError::new(Kind::BadContent, detail, "expected \"pin\" or \"exclude\""));
     };
-    about.set_target(word);
+    audit.set_target(word);
     Ok(RuleChange::Set(rule))
 }
 
@@ -237,10 +238,10 @@ fn rule_to_remove(mut parameters: Parameters) -> ApiResult<RuleChange> {
 async fn set_agency_rule(
     app: App,
     Segment(id): Segment,
-    Extension(about): Extension<About>,
+    Extension(audit): Extension<About>,
     JsonBody(new): JsonBody<NewReplicaRule>,
 ) -> ApiResult<Json<ReplicaRuleReport>> {
-    let change = rule_to_set(&new, &about)?;
+    let change = rule_to_set(&new, &audit)?;
     app.change_replica_rule(SubjectName::Agency(id), change, Language::English).await.map(Json)
 }
 
@@ -285,10 +286,10 @@ async fn remove_agency_rule(
 async fn set_dataset_rule(
     app: App,
     Segment(id): Segment,
-    Extension(about): Extension<About>,
+    Extension(audit): Extension<About>,
     JsonBody(new): JsonBody<NewReplicaRule>,
 ) -> ApiResult<Json<ReplicaRuleReport>> {
-    let change = rule_to_set(&new, &about)?;
+    let change = rule_to_set(&new, &audit)?;
     let subject = SubjectName::Dataset(id.parse::<DatasetName>()?);
     app.change_replica_rule(subject, change, Language::English).await.map(Json)
 }

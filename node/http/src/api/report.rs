@@ -20,7 +20,7 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
 }
 
 /// Reads a period as it was typed. The default is this month.
-fn period_named(text: Option<String>) -> ApiResult<Period> {
+fn parse_period(text: Option<String>) -> ApiResult<Period> {
     let Some(text) = text.filter(|text| !text.trim().is_empty()) else {
         return Ok(Period::current(now()));
     };
@@ -42,7 +42,7 @@ impl App {
         period: String,
         language: Language,
     ) -> ApiResult<Option<ReportSection>> {
-        let period = period_named(Some(period))?;
+        let period = parse_period(Some(period))?;
         let index = self.index.clone();
         blocking(move || network::by_member(&index, &name, period, language)).await
     }
@@ -54,7 +54,7 @@ impl App {
         agency: Option<String>,
         language: Language,
     ) -> ApiResult<NetworkReport> {
-        let period = period_named(period)?;
+        let period = parse_period(period)?;
         let index = self.index.clone();
         blocking(move || {
             let agency =
@@ -113,37 +113,64 @@ async fn spreadsheet(app: App, mut parameters: Parameters) -> ApiResult<Response
     let language = parameters.language()?;
     parameters.finish()?;
     let report = app.network_report(period, agency, language).await?;
-    Ok(table(&report, language).into_download(&format!("report-{}.csv", report.period)))
+    Ok(report_table(&report, language).into_download(&format!("report-{}.csv", report.period)))
 }
 
-fn table(report: &NetworkReport, language: Language) -> Table {
-    let mut table = Table::for_spreadsheet(
-        language,
-        &["period", "basis", "section", "name", "label", "value", "of", "change"],
-    );
-    let mut row = |texts: [&str; 5], value, of, change| {
-        table.row();
-        for text in texts {
-            table.text(text);
-        }
-        table.optional(value).optional(of).signed(change);
-    };
+/// A row of the report's spreadsheet.
+#[derive(Debug, Default)]
+struct ReportRow<'a> {
+    period: &'a str,
+    basis: &'a str,
+    section: &'a str,
+    name: &'a str,
+    label: &'a str,
+    value: Option<u64>,
+    out_of: Option<u64>,
+    change: Option<i64>,
+}
 
-    let period = &report.period;
+impl ReportRow<'_> {
+    const COLUMNS: [&'static str; 8] =
+        ["period", "basis", "section", "name", "label", "value", "of", "change"];
+
+    fn add_to(&self, table: &mut Table) {
+        table.row().text(self.period).text(self.basis);
+        table.text(self.section).text(self.name).text(self.label);
+        table.optional(self.value).optional(self.out_of).signed(self.change);
+    }
+}
+
+fn report_table(report: &NetworkReport, language: Language) -> Table {
+    let mut table = Table::for_spreadsheet(language, &ReportRow::COLUMNS);
     let basis = report.months.last().map_or("", |totals| &totals.basis);
+    add_figures(&mut table, report, basis);
+    add_monthly_totals(&mut table, report);
+    add_maturity_answers(&mut table, report, basis);
+    add_members_and_notes(&mut table, report);
+    table
+}
+
+fn add_figures(table: &mut Table, report: &NetworkReport, basis: &str) {
     for section in &report.sections {
         for figure in &section.figures {
-            row(
-                [period, basis, &section.name, &figure.name, &figure.label],
-                figure.value,
-                figure.of,
-                figure.change,
-            );
+            let row = ReportRow {
+                period: &report.period,
+                basis,
+                section: &section.name,
+                name: &figure.name,
+                label: &figure.label,
+                value: figure.value,
+                out_of: figure.of,
+                change: figure.change,
+            };
+            row.add_to(table);
         }
     }
+}
 
+fn add_monthly_totals(table: &mut Table, report: &NetworkReport) {
     for totals in &report.months {
-        for (name, value, of) in [
+        for (name, value, out_of) in [
             ("counted", Some(totals.counted), Some(totals.members)),
             ("datasets", totals.datasets, None),
             ("open", totals.open, totals.datasets),
@@ -151,27 +178,43 @@ fn table(report: &NetworkReport, language: Language) -> Table {
             ("fresh", totals.fresh, totals.scheduled),
             ("uses", totals.uses, None),
         ] {
-            row([&totals.month, &totals.basis, "months", name, ""], value, of, None);
+            let row = ReportRow {
+                period: &totals.month,
+                basis: &totals.basis,
+                section: "months",
+                name,
+                value,
+                out_of,
+                ..ReportRow::default()
+            };
+            row.add_to(table);
         }
     }
+}
 
+fn add_maturity_answers(table: &mut Table, report: &NetworkReport, basis: &str) {
     for question in &report.maturity.questions {
         for figure in &question.figures {
-            let label = format!("{}: {}", question.subject, figure.label);
-            row(
-                [period, basis, &report.maturity.edition, &question.number, &label],
-                figure.value,
-                figure.of,
-                None,
-            );
+            let row = ReportRow {
+                period: &report.period,
+                basis,
+                section: &report.maturity.edition,
+                name: &question.number,
+                label: &format!("{}: {}", question.subject, figure.label),
+                value: figure.value,
+                out_of: figure.of,
+                change: None,
+            };
+            row.add_to(table);
         }
     }
+}
 
+fn add_members_and_notes(table: &mut Table, report: &NetworkReport) {
     let new_members = report.new_members.iter().map(|name| ("new_members", name));
     let left_members = report.left_members.iter().map(|name| ("left_members", name));
     let notes = report.notes.iter().chain([&report.maturity.caveat]).map(|note| ("notes", note));
-    for (section, text) in new_members.chain(left_members).chain(notes) {
-        row([period, "", section, "", text], None, None, None);
+    for (section, label) in new_members.chain(left_members).chain(notes) {
+        ReportRow { period: &report.period, section, label, ..ReportRow::default() }.add_to(table);
     }
-    table
 }

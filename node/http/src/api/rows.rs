@@ -76,12 +76,12 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
 pub(crate) async fn rows(
     app: App,
     Segment(id): Segment,
-    here: PublicAddress,
+    base_url: PublicAddress,
     parts: Parts,
 ) -> ApiResult<Response> {
     let (options, question) = RowOptions::read(&parts.uri)?;
     let table = Box::pin(app.find_table(id.parse()?, &question)).await?;
-    Box::pin(respond(app, table, question, options, &here, parts)).await
+    Box::pin(respond(app, table, question, options, &base_url, parts)).await
 }
 
 /// Download a dataset's table as Parquet
@@ -97,8 +97,13 @@ pub(crate) async fn rows(
     params(DatasetPath, TableParameters, RowParameters),
     responses(ParquetTable)
 )]
-async fn parquet(app: App, id: Segment, here: PublicAddress, parts: Parts) -> ApiResult<Response> {
-    rows(app, id, here, parts).await
+async fn parquet(
+    app: App,
+    id: Segment,
+    base_url: PublicAddress,
+    parts: Parts,
+) -> ApiResult<Response> {
+    rows(app, id, base_url, parts).await
 }
 
 /// Download a dataset's table as CSV
@@ -113,8 +118,8 @@ async fn parquet(app: App, id: Segment, here: PublicAddress, parts: Parts) -> Ap
     params(DatasetPath, TableParameters, RowParameters),
     responses(CsvTable)
 )]
-async fn csv(app: App, id: Segment, here: PublicAddress, parts: Parts) -> ApiResult<Response> {
-    rows(app, id, here, parts).await
+async fn csv(app: App, id: Segment, base_url: PublicAddress, parts: Parts) -> ApiResult<Response> {
+    rows(app, id, base_url, parts).await
 }
 
 /// Download a dataset's table as `GeoJSON`
@@ -129,8 +134,13 @@ async fn csv(app: App, id: Segment, here: PublicAddress, parts: Parts) -> ApiRes
     params(DatasetPath, TableParameters, RowParameters),
     responses(GeoJsonTable)
 )]
-async fn geojson(app: App, id: Segment, here: PublicAddress, parts: Parts) -> ApiResult<Response> {
-    rows(app, id, here, parts).await
+async fn geojson(
+    app: App,
+    id: Segment,
+    base_url: PublicAddress,
+    parts: Parts,
+) -> ApiResult<Response> {
+    rows(app, id, base_url, parts).await
 }
 
 /// Query a dataset's table as JSON
@@ -145,8 +155,8 @@ async fn geojson(app: App, id: Segment, here: PublicAddress, parts: Parts) -> Ap
     params(DatasetPath, TableParameters, RowParameters),
     responses((status = 200, body = RowPage, description = "The matching rows"), NotModified)
 )]
-async fn json(app: App, id: Segment, here: PublicAddress, parts: Parts) -> ApiResult<Response> {
-    rows(app, id, here, parts).await
+async fn json(app: App, id: Segment, base_url: PublicAddress, parts: Parts) -> ApiResult<Response> {
+    rows(app, id, base_url, parts).await
 }
 
 /// Download a dataset's table as a workbook
@@ -160,6 +170,6 @@ async fn json(app: App, id: Segment, here: PublicAddress, parts: Parts) -> ApiRe
     params(DatasetPath, TableParameters, RowParameters),
     responses(WorkbookTable)
 )]
-async fn xlsx(app: App, id: Segment, here: PublicAddress, parts: Parts) -> ApiResult<Response> {
-    rows(app, id, here, parts).await
+async fn xlsx(app: App, id: Segment, base_url: PublicAddress, parts: Parts) -> ApiResult<Response> {
+    rows(app, id, base_url, parts).await
 }

@@ -69,19 +69,21 @@ pub(crate) struct TableNotices {
 pub(crate) type FileReport = Extended<UploadReport, TableNotices>;
 
 /// Describes the tables of a planned edition, and gives the plan back.
-pub(crate) async fn describe(plan: EditionPlan) -> ApiResult<(EditionPlan, TableNotices)> {
+pub(crate) async fn describe_tables(plan: EditionPlan) -> ApiResult<(EditionPlan, TableNotices)> {
     blocking_large(move || {
         let file = &plan.file;
+        // The list ends at the first table that is missing or cannot be exported.
         let tables = (0..REPORTED_MAX).map_while(|index| file.table_file(index).ok().flatten());
         let schemas = tables.map_while(|table| exchange::export_stored(&table).ok()).collect();
         let difference = file.difference.clone();
 
-        let mut redaction =
-            file.redacted().map(|_| FileRedaction::from_file(file, plan.language()));
-        if let Some(redaction) = &mut redaction
-            && plan.is_preview()
-        {
-            redaction.visible_values = file.visible_values().map_err(PublishError::Disk)?;
+        let mut redaction = None;
+        if file.redacted().is_some() {
+            let mut described = FileRedaction::from_file(file, plan.language());
+            if plan.is_preview() {
+                described.visible_values = file.visible_values().map_err(PublishError::Disk)?;
+            }
+            redaction = Some(described);
         }
 
         let corrected_parts = plan.other_parts();
@@ -99,13 +101,13 @@ pub(crate) async fn describe(plan: EditionPlan) -> ApiResult<(EditionPlan, Table
 
 /// Schemas that a publisher has supplied.
 #[derive(Debug, Default)]
-pub(crate) struct Supplied {
+pub(crate) struct SuppliedSchemas {
     tables: Option<Vec<TableSchema>>,
     /// A warning for each part that is not honoured.
     ignored: Vec<Finding>,
 }
 
-impl Supplied {
+impl SuppliedSchemas {
     fn read(bytes: &[u8], language: Language) -> ApiResult<Self> {
         let Imported { tables, ignored, .. } =
             exchange::import(bytes).map_err(|refusal| refused(&refusal))?;
@@ -127,26 +129,27 @@ impl Supplied {
     }
 
     /// Returns the id of the upload that the parameter `schema` names.
-    pub(crate) fn named(parameters: &mut Parameters) -> ApiResult<Option<UploadId>> {
+    pub(crate) fn upload_parameter(parameters: &mut Parameters) -> ApiResult<Option<UploadId>> {
         parameters
             .parsed("schema", "the last segment of the URL that POST /api/v1/uploads returned")
     }
 
     /// Reads the schemas in a completed upload. The upload is kept, so that the request can be
     /// repeated.
-    pub(crate) async fn uploaded(
+    pub(crate) async fn from_upload(
         app: &App,
         upload: Option<UploadId>,
         language: Language,
     ) -> ApiResult<Self> {
         let Some(upload) = upload else { return Ok(Self::default()) };
-        let received = uploads::completed(app, upload).await?;
+        let received = uploads::completed_file(app, upload).await?;
         if received.bytes > SCHEMA_BYTES_MAX as u64 {
             let detail = format!("the schema is larger than {} MiB", SCHEMA_BYTES_MAX >> 20);
             return Err(ApiError::bad_request(detail, "is it the data file?"));
         }
         blocking(move || {
-            Self::read(&std::fs::read(received.draft.path()).map_err(UploadError::Disk)?, language)
+            let bytes = std::fs::read(received.draft.path()).map_err(UploadError::Disk)?;
+            Self::read(&bytes, language)
         })
         .await
     }
@@ -164,9 +167,10 @@ impl Supplied {
         options.file.schemas = self.tables;
         let mut plan =
             Box::pin(app.publisher.prepare(EditionSource::New(received), options)).await?;
+        // A file that its findings refuse fails here, before its tables are described.
         plan.verdict()?;
         plan.joining.warnings.splice(..0, self.ignored);
-        Box::pin(conformance::describe(app, plan, language)).await
+        Box::pin(conformance::describe_with_conformance(app, plan, language)).await
     }
 }
 
@@ -188,11 +192,11 @@ pub(crate) async fn get(
     Segment(id): Segment,
     request: ConditionalRequest,
 ) -> ApiResult<Json<Value>> {
-    let question = TableRequest::read(&request.query)?;
-    question.allow_only(&["_edition"])?;
+    let table_request = TableRequest::read(&request.query)?;
+    table_request.allow_only(&["_edition"])?;
 
     let dataset = id.parse::<DatasetName>()?;
-    let selection = app.select(dataset, &question, Tables::select).await?;
+    let selection = app.select(dataset, &table_request, Tables::select).await?;
     let table = app.open(selection).await?;
     blocking_query(move || table.table_schema().map(Json)).await
 }
@@ -230,88 +234,112 @@ pub(crate) async fn set(
     mut parameters: Parameters,
     stream: Body,
 ) -> ApiResult<Json<FileReport>> {
-    let question = TableRequest { file: parameters.one("_file")?, ..TableRequest::default() };
-    let place: Option<usize> = parameters.parsed("_table", "the index of a table, such as 0")?;
+    let table_request = TableRequest { file: parameters.one("_file")?, ..TableRequest::default() };
+    let table_index: Option<usize> =
+        parameters.parsed("_table", "the index of a table, such as 0")?;
     let dry_run = parameters.flag("dry_run")?;
     let language = parameters.language()?;
     parameters.finish()?;
 
     let bytes = body(&headers, stream, SCHEMA_BYTES_MAX).await?;
-    let supplied = blocking(move || Supplied::read(&bytes, language)).await?;
+    let supplied = blocking(move || SuppliedSchemas::read(&bytes, language)).await?;
     let dataset = app.publisher.own_dataset(id.parse::<DatasetName>()?).await?;
 
     let work = async move {
         let tables = supplied.tables.unwrap_or_default();
         let mut plan =
-            Box::pin(correction(&app, dataset, (&question, place), tables, language)).await?;
+            Box::pin(plan_correction(&app, dataset, &table_request, table_index, tables, language))
+                .await?;
         plan.set_dry_run(dry_run);
         plan.joining.warnings.extend(supplied.ignored);
-        let (plan, more) = describe(plan).await?;
-        Ok::<_, ApiError>(Extended { base: app.publisher.commit(plan).await?, more })
+        let (plan, notices) = describe_tables(plan).await?;
+        Ok::<_, ApiError>(Extended { base: app.publisher.commit(plan).await?, more: notices })
     };
     run_to_completion(Box::pin(work)).await.map(Json)
 }
 
 /// Plans new schemas for the table or the file that a request names.
-async fn correction(
+async fn plan_correction(
     app: &App,
     dataset: EntityId,
-    (question, place): (&TableRequest, Option<usize>),
-    tables: Vec<TableSchema>,
+    table_request: &TableRequest,
+    table_index: Option<usize>,
+    schemas: Vec<TableSchema>,
     language: Language,
 ) -> ApiResult<EditionPlan> {
-    let publisher = &app.publisher;
     // Without a name, the schema of one file is for the first file, as in earlier releases.
-    if question.file.is_some() || tables.iter().any(SchemaCorrection::describes_table) {
-        let question = TableRequest { table: place, ..question.clone() };
-        let selection = app.select(DatasetName::Id(dataset), &question, Tables::select).await?;
+    let may_be_for_multi_file_table =
+        table_request.file.is_some() || schemas.iter().any(SchemaCorrection::describes_table);
+    if may_be_for_multi_file_table {
+        let table_request = TableRequest { table: table_index, ..table_request.clone() };
+        let selection =
+            app.select(DatasetName::Id(dataset), &table_request, Tables::select).await?;
         if let Target::MultiFile(table) = selection.target {
-            let Ok([schema]) = <[TableSchema; 1]>::try_from(tables) else {
+            let Ok([schema]) = <[TableSchema; 1]>::try_from(schemas) else {
                 let hint = "send one schema, or name one of the table's files with _file";
                 return Err(ApiError::bad_request("a multi-file table has one schema", hint));
             };
             let correction = SchemaCorrection::of_table(schema);
-            return Ok(publisher
-                .correct_table(dataset, &table.name, &correction, language)
-                .await?);
+            let plan = app.publisher.correct_table(dataset, &table.name, &correction, language);
+            return Ok(plan.await?);
         }
     }
+    plan_file_correction(app, dataset, table_request, table_index, schemas, language).await
+}
 
-    let shared = app.edition(DatasetName::Id(dataset), question).await?;
-    let current = publisher.read_shared(dataset, &shared.name, None).await?;
-    let current = blocking_large(move || Ok::<_, ApiError>(current.schemas_in_use())).await?;
+/// Plans new schemas for one file.
+async fn plan_file_correction(
+    app: &App,
+    dataset: EntityId,
+    table_request: &TableRequest,
+    table_index: Option<usize>,
+    schemas: Vec<TableSchema>,
+    language: Language,
+) -> ApiResult<EditionPlan> {
+    let publisher = &app.publisher;
+    let shared = app.edition(DatasetName::Id(dataset), table_request).await?;
+    let file = publisher.read_shared(dataset, &shared.name, None).await?;
+    let current_schemas = blocking_large(move || Ok::<_, ApiError>(file.schemas_in_use())).await?;
+
     let mut options = EditionOptions::new(Some(dataset), &shared.name, PROGRAM, language);
-    options.must_fit = Some(tables.len());
-    options.file.schemas = Some(merge(current, tables, place)?);
+    options.must_fit = Some(schemas.len());
+    options.file.schemas = Some(merge_schemas(current_schemas, schemas, table_index)?);
     let plan = publisher.prepare(EditionSource::Current, options).await?;
-    if question.file.is_some() || place.is_some_and(|place| place > 0) {
+
+    // A correction that names neither a file nor a later table also applies to the other parts.
+    let names_file_or_table =
+        table_request.file.is_some() || table_index.is_some_and(|index| index > 0);
+    if names_file_or_table {
         return Ok(plan);
     }
     plan.verdict()?;
     Ok(publisher.correct_other_parts(plan).await?)
 }
 
-/// Inserts supplied schemas among a file's current ones: at `place`, or else first.
-fn merge(
+/// Inserts supplied schemas among a file's current ones: at `table_index`, or else first.
+fn merge_schemas(
     mut current: Vec<TableSchema>,
     mut supplied: Vec<TableSchema>,
-    place: Option<usize>,
+    table_index: Option<usize>,
 ) -> ApiResult<Vec<TableSchema>> {
     let count = current.len();
-    let place = place.unwrap_or_default();
-    if place > 0 && place >= count {
+    let table_index = table_index.unwrap_or_default();
+    if table_index > 0 && table_index >= count {
         let hint = format!("the file has {count} tables, and the first is _table=0");
         return Err(ApiError::bad_request("the file has no such table", hint));
     }
 
-    for (schema, table) in supplied.iter_mut().zip(current.iter().skip(place)) {
+    // A schema that names no source, such as a sheet, is for the table at its position.
+    for (schema, table) in supplied.iter_mut().zip(current.iter().skip(table_index)) {
         if schema.source.is_empty() {
             schema.source.clone_from(&table.source);
         }
     }
+
+    // Each supplied schema replaces the current one with the same source.
     current.retain(|table| supplied.iter().all(|schema| schema.source != table.source));
-    let place = place.min(current.len());
-    current.splice(place..place, supplied);
+    let position = table_index.min(current.len());
+    current.splice(position..position, supplied);
     Ok(current)
 }
 
@@ -379,9 +407,9 @@ pub(crate) async fn preview(
     mut parameters: Parameters,
     stream: Body,
 ) -> ApiResult<Json<FilePreview>> {
-    let name = files::named(&mut parameters)?;
-    let upload = uploads::named(&mut parameters)?;
-    let schema = Supplied::named(&mut parameters)?;
+    let name = files::required_file_name(&mut parameters)?;
+    let upload = uploads::upload_parameter(&mut parameters)?;
+    let schema = SuppliedSchemas::upload_parameter(&mut parameters)?;
     let anyway = parameters.flag("anyway")?;
     let language = parameters.language()?;
     let mut options = EditionOptions::new(None, &name, PROGRAM, language);
@@ -391,7 +419,7 @@ pub(crate) async fn preview(
     parameters.finish()?;
 
     let work = async {
-        let supplied = Supplied::uploaded(&app, schema, language).await?;
+        let supplied = SuppliedSchemas::from_upload(&app, schema, language).await?;
         let received = files::receive(&app, upload, &headers, stream).await?;
         let (plan, tables) = supplied.prepare(&app, received, options).await?;
         Ok::<_, ApiError>(FilePreview::new(plan, tables, language))

@@ -37,22 +37,24 @@ type FullSource = Extended<
     Extended<SourceCompleteness, Extended<ListingSettings, SourcePublishers>>,
 >;
 
-fn full(sources: &Sources, source: Source) -> FullSource {
+fn with_all_fields(sources: &Sources, source: Source) -> FullSource {
     let base = SourceCompleteness { incomplete: sources.is_incomplete(&source.id) };
     let more = Extended { base, more: sources.listing(&source.id) };
     Extended { base: sources.with_files(source), more }
 }
 
-/// Parses a body that has a released request's fields and those of [`ListingSettings`]. Serde cannot
-/// refuse unknown fields in flattened structs, so the object is split first.
-fn with_listing<T: DeserializeOwned>(
+/// Parses a body that has a released request's fields and those of [`ListingSettings`].
+fn split_listing_settings<T: DeserializeOwned>(
     mut fields: Map<String, Value>,
 ) -> ApiResult<(T, ListingSettings)> {
-    let names = ["listed", "publishers", "excluded_publishers", "copy_files"];
-    let listing: Map<_, _> =
-        names.into_iter().filter_map(|name| fields.remove_entry(name)).collect();
-    let text = |fields| Value::Object(fields).to_string();
-    Ok((json(text(fields).as_bytes())?, json(text(listing).as_bytes())?))
+    // Serde cannot refuse unknown fields in flattened structs, so the two parts are parsed separately.
+    let listing_names = ["listed", "publishers", "excluded_publishers", "copy_files"];
+    let listing_fields: Map<_, _> =
+        listing_names.into_iter().filter_map(|name| fields.remove_entry(name)).collect();
+
+    let request = json(Value::Object(fields).to_string().as_bytes())?;
+    let listing = json(Value::Object(listing_fields).to_string().as_bytes())?;
+    Ok((request, listing))
 }
 
 /// A [`SourceList`] with all fields of its sources.
@@ -74,7 +76,7 @@ pub(crate) struct FullSourceList {
 )]
 pub(crate) async fn sources(app: App, _: NoParameters) -> ApiResult<Json<FullSourceList>> {
     let all = app.sources()?;
-    let sources = all.list().into_iter().map(|source| full(&all, source)).collect();
+    let sources = all.list().into_iter().map(|source| with_all_fields(&all, source)).collect();
     Ok(Json(FullSourceList { sources }))
 }
 
@@ -100,21 +102,22 @@ pub(crate) async fn sources(app: App, _: NoParameters) -> ApiResult<Json<FullSou
 )]
 pub(crate) async fn add(
     app: App,
-    Extension(about): Extension<About>,
+    Extension(audit): Extension<About>,
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
 ) -> ApiResult<(StatusCode, Json<FullSource>)> {
     let withdraw_files = parameters.flag("withdraw_files")?;
-    let (new, listing) = with_listing::<NewSource>(sent(parameters, &headers, stream).await?)?;
+    let fields = sent(parameters, &headers, stream).await?;
+    let (new, listing) = split_listing_settings::<NewSource>(fields)?;
     let sources = app.sources()?;
     let source = blocking(move || {
         let added = sources.add_with(&new, &listing, now())?;
         if withdraw_files { sources.set_withdraw_files(&added.id, true) } else { Ok(added) }
     })
     .await?;
-    about.set_target(&source.id);
-    Ok((StatusCode::CREATED, Json(full(&app.sources()?, source))))
+    audit.set_target(&source.id);
+    Ok((StatusCode::CREATED, Json(with_all_fields(&app.sources()?, source))))
 }
 
 /// Get a source
@@ -133,7 +136,7 @@ pub(crate) async fn source(
     _: NoParameters,
 ) -> ApiResult<Json<FullSource>> {
     let sources = app.sources()?;
-    Ok(Json(full(&sources, sources.source(&id)?)))
+    Ok(Json(with_all_fields(&sources, sources.source(&id)?)))
 }
 
 /// Change a source's settings
@@ -158,15 +161,15 @@ pub(crate) async fn change(
     stream: Body,
 ) -> ApiResult<Json<FullSource>> {
     let withdraw_files: Option<bool> = parameters.parsed("withdraw_files", "true or false")?;
-    let (change, listing) =
-        with_listing::<SourceChange>(sent(parameters, &headers, stream).await?)?;
+    let fields = sent(parameters, &headers, stream).await?;
+    let (change, listing) = split_listing_settings::<SourceChange>(fields)?;
     let sources = app.sources()?;
     blocking(move || {
         let mut source = app.change_source(&id, &change, &listing)??;
         if let Some(withdraw_files) = withdraw_files {
             source = sources.set_withdraw_files(&id, withdraw_files)?;
         }
-        Ok::<_, ApiError>(full(&sources, source))
+        Ok::<_, ApiError>(with_all_fields(&sources, source))
     })
     .await
     .map(Json)
@@ -195,8 +198,10 @@ pub(crate) async fn remove(
 ) -> ApiResult<Json<Extended<Source, ListingSettings>>> {
     let withdraw = parameters.flag("withdraw")?;
     parameters.finish()?;
-    let more = app.sources()?.listing(&id).base;
-    Ok(Json(Extended { base: app.remove_source(id, withdraw).await?, more }))
+
+    let listing = app.sources()?.listing(&id).base;
+    let removed = app.remove_source(id, withdraw).await?;
+    Ok(Json(Extended { base: removed, more: listing }))
 }
 
 /// Preview a catalogue

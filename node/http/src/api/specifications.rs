@@ -87,19 +87,19 @@ pub(crate) struct SourceTable {
     pub(crate) table: Option<usize>,
 }
 
-async fn view(app: &App, name: &str) -> ApiResult<SpecificationView> {
+async fn specification_view(app: &App, name: &str) -> ApiResult<SpecificationView> {
     let specification = app.specification(name).await?;
     let index = app.index.clone();
     blocking(move || {
         let mut view = SpecificationView::from(index.specification_summary(&specification)?);
-        view.columns = specification.definition.columns.iter().map(column).collect();
+        view.columns = specification.definition.columns.iter().map(column_view).collect();
         view.key.clone_from(&specification.definition.key);
         Ok::<_, IndexError>(view)
     })
     .await
 }
 
-fn column(term: &Term) -> SpecificationColumn {
+fn column_view(term: &Term) -> SpecificationColumn {
     let mut column = SpecificationColumn::default();
     column.name.clone_from(&term.name);
     column.title.clone_from(&term.title);
@@ -115,16 +115,18 @@ fn column(term: &Term) -> SpecificationColumn {
 }
 
 /// Publishes a specification, and returns it with the warnings about it.
-pub(crate) async fn add(
+pub(crate) async fn publish_specification(
     app: &App,
     new: NewSpecification,
     language: Language,
 ) -> ApiResult<SpecificationView> {
     let NewSpecification { title, description, version, iris, schema, aliases, from } = new;
-    let (definition, ignored) = match (schema, from) {
-        (Some(schema), None) => blocking_large(move || import(schema, &aliases, language)).await?,
+    let (definition, ignored_parts) = match (schema, from) {
+        (Some(schema), None) => {
+            blocking_large(move || import_definition(schema, &aliases, language)).await?
+        }
         (None, Some(from)) if aliases.is_empty() => {
-            (Box::pin(of_table(app, from, language)).await?, Vec::new())
+            (Box::pin(definition_from_table(app, from, language)).await?, Vec::new())
         }
         _ => {
             let detail = "give either `schema`, with any `aliases`, or `from`";
@@ -138,14 +140,14 @@ pub(crate) async fn add(
         run_to_completion(async move { publisher.add_specification(draft, language).await });
     let added = added.await?;
 
-    let mut view = view(app, &added.id.to_string()).await?;
+    let mut view = specification_view(app, &added.id.to_string()).await?;
     view.change = added.change;
     view.warnings = added.warnings;
-    view.warnings.extend(ignored.iter().map(|warning| finding(warning, "schema", language)));
+    view.warnings.extend(ignored_parts.iter().map(|warning| finding(warning, "schema", language)));
     Ok(view)
 }
 
-fn import(
+fn import_definition(
     schema: Value,
     aliases: &[String],
     language: Language,
@@ -155,17 +157,22 @@ fn import(
         object => object.to_string(),
     };
     let aliases: Vec<&[u8]> = aliases.iter().map(String::as_bytes).collect();
-    Definition::import(schema.as_bytes(), &aliases).map_err(|refusal| refused(&refusal, language))
+    Definition::import(schema.as_bytes(), &aliases)
+        .map_err(|refusal| schema_error(&refusal, language))
 }
 
-async fn of_table(app: &App, from: SourceTable, language: Language) -> ApiResult<Definition> {
-    let question = TableRequest { file: from.file, ..TableRequest::default() };
-    let shared = app.edition(from.dataset.parse::<DatasetName>()?, &question).await?;
+async fn definition_from_table(
+    app: &App,
+    from: SourceTable,
+    language: Language,
+) -> ApiResult<Definition> {
+    let table_request = TableRequest { file: from.file, ..TableRequest::default() };
+    let shared = app.edition(from.dataset.parse::<DatasetName>()?, &table_request).await?;
     let table = Box::pin(app.table(&shared, from.table.unwrap_or_default())).await?;
-    blocking_large(move || table.definition().map_err(|error| refused(&error, language))).await
+    blocking_large(move || table.definition().map_err(|error| schema_error(&error, language))).await
 }
 
-fn refused(refusal: &Refusal, language: Language) -> ApiError {
+fn schema_error(refusal: &Refusal, language: Language) -> ApiError {
     let hint = refusal.hint.as_ref().map(|hint| in_language(hint, language));
     let hint = hint.unwrap_or_else(|| "correct the schema and try again".to_owned());
     ApiError::new(Kind::BadContent, in_language(&refusal.message, language), hint)
@@ -212,24 +219,24 @@ async fn list_specifications(
 
     blocking(move || {
         let index = &app.index;
-        let all = match words {
+        let matching = match words {
             Some(words) => index.find_specifications(&words)?,
             None => index.specifications()?,
         };
         let start = match after {
             Some(id) => {
-                let position = all.iter().position(|specification| specification.id == id);
+                let position = matching.iter().position(|specification| specification.id == id);
                 position.ok_or(IndexError::BadCursor)? + 1
             }
             None => 0,
         };
 
         let mut list = SpecificationList::default();
-        list.total = all.len() as u64;
-        for specification in all.iter().skip(start).take(limit) {
+        list.total = matching.len() as u64;
+        for specification in matching.iter().skip(start).take(limit) {
             list.specifications.push(index.specification_summary(specification)?);
         }
-        let has_more = start + limit < all.len();
+        let has_more = start + limit < matching.len();
         if has_more {
             list.next = list.specifications.last().map(|summary| summary.id);
         }
@@ -257,15 +264,15 @@ async fn list_specifications(
 )]
 async fn add_specification(
     app: App,
-    Extension(about): Extension<About>,
+    Extension(audit): Extension<About>,
     headers: HeaderMap,
     mut parameters: Parameters,
     stream: Body,
 ) -> ApiResult<Json<SpecificationView>> {
     let language = parameters.language()?;
     let new = sent(parameters, &headers, stream).await?;
-    let view = add(&app, new, language).await?;
-    about.set_target(view.id);
+    let view = publish_specification(&app, new, language).await?;
+    audit.set_target(view.id);
     Ok(Json(view))
 }
 
@@ -286,7 +293,7 @@ async fn get_specification(
     Segment(id): Segment,
     _: NoParameters,
 ) -> ApiResult<Json<SpecificationView>> {
-    view(&app, &id).await.map(Json)
+    specification_view(&app, &id).await.map(Json)
 }
 
 /// Withdraw a specification
@@ -312,7 +319,7 @@ async fn withdraw_specification(
     Segment(name): Segment,
     mut parameters: Parameters,
 ) -> ApiResult<Json<PublishReport>> {
-    let reason = publish::reason(&mut parameters)?;
+    let reason = publish::withdrawal_reason(&mut parameters)?;
     parameters.finish()?;
     let finder = app.publisher.clone();
     let id = blocking(move || finder.own_specification(&name)).await?;
@@ -337,12 +344,12 @@ async fn specification_schema(
     let specification = app.specification(&id).await?;
     let mut schema = specification.definition.to_table_schema();
     if let Some(members) = schema.as_object_mut() {
-        let about = [
+        let metadata = [
             ("title", Some(specification.title.as_str())),
             ("description", specification.description.as_deref()),
             ("version", specification.version.as_deref()),
         ];
-        for (key, text) in about {
+        for (key, text) in metadata {
             if let Some(text) = text {
                 members.insert(key.to_owned(), text.into());
             }

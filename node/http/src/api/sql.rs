@@ -61,13 +61,13 @@ struct ResultParameters {
 )]
 pub(crate) async fn post(
     app: App,
-    here: PublicAddress,
+    base_url: PublicAddress,
     parts: Parts,
     body: Body,
 ) -> ApiResult<Response> {
     let query = sent(Parameters::default(), &parts.headers, body).await?;
     let (options, parameters) = RowOptions::read(&parts.uri)?;
-    Box::pin(respond(app, query, parameters, options, here, parts)).await
+    Box::pin(respond(app, query, parameters, options, base_url, parts)).await
 }
 
 /// Run an SQL query from a link
@@ -87,9 +87,9 @@ pub(crate) async fn post(
     ),
     responses(SqlRows)
 )]
-pub(crate) async fn get(app: App, here: PublicAddress, parts: Parts) -> ApiResult<Response> {
+pub(crate) async fn get(app: App, base_url: PublicAddress, parts: Parts) -> ApiResult<Response> {
     let (options, mut parameters) = RowOptions::read(&parts.uri)?;
-    Box::pin(respond(app, take_query(&mut parameters), parameters, options, here, parts)).await
+    Box::pin(respond(app, take_query(&mut parameters), parameters, options, base_url, parts)).await
 }
 
 async fn respond(
@@ -97,7 +97,7 @@ async fn respond(
     query: SqlQuery,
     mut parameters: TableRequest,
     options: RowOptions,
-    here: PublicAddress,
+    base_url: PublicAddress,
     parts: Parts,
 ) -> ApiResult<Response> {
     let selects_table =
@@ -107,5 +107,5 @@ async fn respond(
         return Err(ApiError::bad_request("_file, _table and _edition do not apply to SQL", hint));
     }
     let result = app.sql_result(query, parameters.conditions()?.needs_all_rows()).await?;
-    Box::pin(rows::respond(app, result, parameters, options, &here, parts)).await
+    Box::pin(rows::respond(app, result, parameters, options, &base_url, parts)).await
 }

@@ -124,8 +124,8 @@ pub(crate) async fn table(
     Segment(name): Segment,
     mut parameters: Parameters,
 ) -> ApiResult<Response> {
-    let known = SUBJECTS.iter().find(|(known, _)| *known == name);
-    let (name, subject) = known.copied().ok_or_else(|| {
+    let entry = SUBJECTS.iter().find(|(file_name, _)| *file_name == name);
+    let (name, subject) = entry.copied().ok_or_else(|| {
         let names: Vec<&str> = SUBJECTS.iter().map(|(name, _)| *name).collect();
         let hint = format!("the available tables are {}", names.join(", "));
         ApiError::new(Kind::NotFound, format!("there is no table {}", shown(&name)), hint)
@@ -145,41 +145,37 @@ pub(crate) async fn table(
 
     let table = blocking(move || {
         let agency = agency.map(|name| app.index.agency_named(&name)).transpose()?;
-        make(&app.index, subject, agency.as_ref(), language)
+        build_table(&app.index, subject, agency.as_ref(), language)
     });
     let disposition = format!("attachment; filename=\"{name}\"");
     let headers = [(CONTENT_TYPE, csv::MEDIA_TYPE.to_owned()), (CONTENT_DISPOSITION, disposition)];
     Ok((headers, table.await?.into_string()).into_response())
 }
 
-fn make(
+fn build_table(
     index: &Index,
     subject: Subject,
     agency: Option<&AgencyId>,
     language: Language,
 ) -> Result<Table, IndexError> {
+    let insight = || index.insight(agency, language);
     Ok(match subject {
-        Subject::Agencies => of_agencies(index)?,
-        Subject::Quality => of_quality(&index.quality(agency, language)?),
-        Subject::Uses => of_uses(&index.uses(agency, usage::LIMIT_MAX, today())?),
+        Subject::Agencies => agency_table(index)?,
+        Subject::Quality => quality_table(&index.quality(agency, language)?),
+        Subject::Uses => dataset_use_table(&index.uses(agency, usage::LIMIT_MAX, today())?),
         // The limit is 0, because this table needs only the months and no datasets.
-        Subject::Months => of_months(&index.uses(agency, 0, today())?),
-        Subject::Sought => of_searches(&index.sought(today())?),
-        _ => {
-            let report = index.insight(agency, language)?;
-            match subject {
-                Subject::Licences => of_breakdown("licence", &report.licences),
-                Subject::Formats => of_breakdown("format", &report.formats),
-                Subject::Themes => of_breakdown("theme", &report.themes),
-                Subject::HighValue => of_high_value(&report),
-                Subject::Years => of_years(&report),
-                _ => of_history(&report.history),
-            }
-        }
+        Subject::Months => monthly_use_table(&index.uses(agency, 0, today())?),
+        Subject::Sought => failed_search_table(&index.sought(today())?),
+        Subject::Licences => breakdown_table("licence", &insight()?.licences),
+        Subject::Formats => breakdown_table("format", &insight()?.formats),
+        Subject::Themes => breakdown_table("theme", &insight()?.themes),
+        Subject::HighValue => high_value_table(&insight()?),
+        Subject::Years => year_table(&insight()?),
+        Subject::History => history_table(&insight()?.history),
     })
 }
 
-fn of_agencies(index: &Index) -> Result<Table, IndexError> {
+fn agency_table(index: &Index) -> Result<Table, IndexError> {
     let mut table = Table::new(&[
         "agency",
         "name",
@@ -216,7 +212,7 @@ fn add_uses(table: &mut Table, uses: Uses, counted_by: u64) {
     table.number(uses.opened).number(uses.files).number(uses.tables).number(counted_by);
 }
 
-fn of_uses(report: &CountReport) -> Table {
+fn dataset_use_table(report: &CountReport) -> Table {
     let mut table = Table::new(&[
         "dataset",
         "title",
@@ -227,58 +223,58 @@ fn of_uses(report: &CountReport) -> Table {
         "tables",
         "counted_by",
     ]);
-    for one in &report.datasets {
-        table.row().text(&one.dataset.to_string());
-        table.text(Text::in_languages(&one.title, &["sv", "en"]).unwrap_or_default());
-        table.text(&one.agency.to_string()).text(&one.agency_name);
-        add_uses(&mut table, one.uses, one.counted_by);
+    for dataset in &report.datasets {
+        table.row().text(&dataset.dataset.to_string());
+        table.text(Text::in_languages(&dataset.title, &["sv", "en"]).unwrap_or_default());
+        table.text(&dataset.agency.to_string()).text(&dataset.agency_name);
+        add_uses(&mut table, dataset.uses, dataset.counted_by);
     }
     table
 }
 
-fn of_months(report: &CountReport) -> Table {
+fn monthly_use_table(report: &CountReport) -> Table {
     let mut table = Table::new(&["month", "opened", "files", "tables", "counted_by"]);
-    for one in &report.months {
-        table.row().text(&one.month);
-        add_uses(&mut table, one.uses, one.counted_by);
+    for month in &report.months {
+        table.row().text(&month.month);
+        add_uses(&mut table, month.uses, month.counted_by);
     }
     table
 }
 
-fn of_searches(sought: &[Sought]) -> Table {
+fn failed_search_table(sought: &[Sought]) -> Table {
     let mut table = Table::new(&["words", "days", "counted_by", "month"]);
-    for one in sought {
-        table.row().text(&one.words).number(one.days).number(one.counted_by);
-        table.text(&one.month);
+    for search in sought {
+        table.row().text(&search.words).number(search.days).number(search.counted_by);
+        table.text(&search.month);
     }
     table
 }
 
-fn of_breakdown(column: &str, breakdown: &Breakdown) -> Table {
+fn breakdown_table(column: &str, breakdown: &Breakdown) -> Table {
     let mut table = Table::new(&[column, "label", "datasets"]);
-    for one in &breakdown.values {
-        table.row().text(&one.value).text(&one.label).number(one.datasets);
+    for group in &breakdown.values {
+        table.row().text(&group.value).text(&group.label).number(group.datasets);
     }
     table
 }
 
-fn of_high_value(report: &InsightReport) -> Table {
+fn high_value_table(report: &InsightReport) -> Table {
     let mut table = Table::new(&["category", "label", "datasets"]);
-    for one in &report.high_value.categories {
-        table.row().text(&one.iri).text(&one.label).number(one.datasets);
+    for category in &report.high_value.categories {
+        table.row().text(&category.iri).text(&category.label).number(category.datasets);
     }
     table
 }
 
-fn of_years(report: &InsightReport) -> Table {
+fn year_table(report: &InsightReport) -> Table {
     let mut table = Table::new(&["year", "datasets"]);
-    for one in &report.changed_in {
-        table.row().number(one.year.into()).number(one.datasets);
+    for year in &report.changed_in {
+        table.row().number(year.year.into()).number(year.datasets);
     }
     table
 }
 
-fn of_quality(report: &QualityReport) -> Table {
+fn quality_table(report: &QualityReport) -> Table {
     let mut table = Table::new(&[
         "indicator",
         "dimension",
@@ -290,16 +286,21 @@ fn of_quality(report: &QualityReport) -> Table {
         "points",
         "points_max",
     ]);
-    for one in &report.indicators {
-        table.row().text(&one.name).text(&one.dimension).text(&one.label).text(&one.of);
-        table.number(one.met).number(one.total);
-        table.text(if one.checked { "true" } else { "false" }).decimal(one.points);
-        table.number(one.points_max.into());
+    for indicator in &report.indicators {
+        table
+            .row()
+            .text(&indicator.name)
+            .text(&indicator.dimension)
+            .text(&indicator.label)
+            .text(&indicator.of);
+        table.number(indicator.met).number(indicator.total);
+        table.text(if indicator.checked { "true" } else { "false" }).decimal(indicator.points);
+        table.number(indicator.points_max.into());
     }
     table
 }
 
-fn of_history(history: &[HistoryPoint]) -> Table {
+fn history_table(history: &[HistoryPoint]) -> Table {
     let mut table = Table::new(&[
         "date",
         "agencies",

@@ -69,7 +69,7 @@ struct SuggestionChange {
     dismissed: bool,
 }
 
-fn current(app: &App, language: Language) -> ApiResult<Vec<Suggestion>> {
+fn current_suggestions(app: &App, language: Language) -> ApiResult<Vec<Suggestion>> {
     let reporter = app.reporter();
     Ok(reporter.suggestions(&reporter.problems(language)?.list, language)?)
 }
@@ -85,12 +85,12 @@ fn current(app: &App, language: Language) -> ApiResult<Vec<Suggestion>> {
     responses((status = 200, body = SuggestionList, description = "The suggestions"))
 )]
 async fn list(app: App, mut parameters: Parameters) -> ApiResult<Json<SuggestionList>> {
-    let has_dismissed = parameters.flag("all")?;
+    let includes_dismissed = parameters.flag("all")?;
     let language = parameters.language()?;
     parameters.finish()?;
-    let mut all = blocking(move || current(&app, language)).await?;
-    all.retain(|suggestion| has_dismissed || !suggestion.is_dismissed);
-    Ok(Json(SuggestionList { suggestions: all.into_iter().map(Into::into).collect() }))
+    let mut suggestions = blocking(move || current_suggestions(&app, language)).await?;
+    suggestions.retain(|suggestion| includes_dismissed || !suggestion.is_dismissed);
+    Ok(Json(SuggestionList { suggestions: suggestions.into_iter().map(Into::into).collect() }))
 }
 
 /// Dismiss a suggestion, or bring it back
@@ -110,7 +110,7 @@ async fn change(
     JsonBody(SuggestionChange { dismissed }): JsonBody<SuggestionChange>,
 ) -> ApiResult<Json<ListedSuggestion>> {
     blocking(move || {
-        let suggestions = current(&app, Language::English)?;
+        let suggestions = current_suggestions(&app, Language::English)?;
         let Some(suggestion) = suggestions.into_iter().find(|suggestion| suggestion.id == id)
         else {
             let detail = format!("there is no suggestion {}", shown(&id));

@@ -175,11 +175,11 @@ pub(crate) async fn current(
 )]
 pub(crate) async fn list(app: App, _: NoParameters) -> ApiResult<Json<TokensWithCreators>> {
     let stored = app.access.tokens();
-    let tokens = stored.list(now()).tokens.into_iter().map(|base| {
-        let is_disabled = stored.is_disabled(&base.name).then_some(true);
-        let more = TokenCreator { made_by: stored.made_by(&base.name), is_disabled };
-        let scope = TokenScope::new(stored.dataset_of(&base.name).map(|id| id.to_string()));
-        Extended { base: Extended { base, more: scope }, more }
+    let tokens = stored.list(now()).tokens.into_iter().map(|token| {
+        let is_disabled = stored.is_disabled(&token.name).then_some(true);
+        let creator = TokenCreator { made_by: stored.made_by(&token.name), is_disabled };
+        let scope = TokenScope::new(stored.dataset_of(&token.name).map(|id| id.to_string()));
+        Extended { base: Extended { base: token, more: scope }, more: creator }
     });
     Ok(Json(TokensWithCreators { tokens: tokens.collect() }))
 }
@@ -202,7 +202,7 @@ pub(crate) async fn list(app: App, _: NoParameters) -> ApiResult<Json<TokensWith
 )]
 pub(crate) async fn add(
     app: App,
-    Extension(about): Extension<About>,
+    Extension(audit): Extension<About>,
     headers: HeaderMap,
     JsonBody(request): JsonBody<TokenRequest>,
 ) -> ApiResult<(StatusCode, Json<MadeToken>)> {
@@ -210,10 +210,10 @@ pub(crate) async fn add(
     let mut dataset = None;
     if let Some(name) = request.dataset {
         let id = app.publisher.own_dataset(name.parse::<DatasetName>()?).await?;
-        about.set_target(format_args!("{}: {} ({})", new.name, new.role, id.short()));
+        audit.set_target(format_args!("{}: {} ({})", new.name, new.role, id.short()));
         dataset = Some(id);
     } else {
-        about.set_target(format_args!("{}: {}", new.name, new.role));
+        audit.set_target(format_args!("{}: {}", new.name, new.role));
     }
 
     let tokens = app.access.tokens().clone();
@@ -364,7 +364,7 @@ pub(crate) async fn sessions(app: App, mut parameters: Parameters) -> ApiResult<
 )]
 pub(crate) async fn end_sessions(
     app: App,
-    Extension(about): Extension<About>,
+    Extension(audit): Extension<About>,
     mut parameters: Parameters,
 ) -> ApiResult<Json<UserAccess>> {
     let name = parameters.one("user")?;
@@ -373,7 +373,7 @@ pub(crate) async fn end_sessions(
         let hint = "pass an id from GET /api/v1/sessions, such as user=token:import";
         ApiError::bad_request("the parameter `user` is missing", hint)
     })?;
-    blocking(move || end_access(&app, &name, &about)).await.map(Json)
+    blocking(move || end_access(&app, &name, &audit)).await.map(Json)
 }
 
 /// Read the audit log, newest first

@@ -36,16 +36,17 @@ const MEDIA_TYPE: &str = "application/offset+octet-stream";
 /// Middleware that adds the tus version to every response, and rejects requests for another
 /// version or with a misplaced `X-HTTP-Method-Override` header.
 pub(crate) async fn require_tus_version(request: Request, next: Next) -> Response {
-    let wanted = request.headers().get(TUS);
-    let mut response = if wanted.is_some_and(|wanted| wanted != VERSION) {
-        (StatusCode::PRECONDITION_FAILED, [("tus-version", VERSION)]).into_response()
-    } else if has_misplaced_override(&request) {
-        let detail = "X-HTTP-Method-Override is not supported for this request";
-        let hint = "send it with POST to the upload's URL, or use the method itself";
-        ApiError::bad_request(detail, hint).into_response()
-    } else {
-        next.run(request).await
-    };
+    let requested_version = request.headers().get(TUS);
+    let mut response =
+        if requested_version.is_some_and(|requested_version| requested_version != VERSION) {
+            (StatusCode::PRECONDITION_FAILED, [("tus-version", VERSION)]).into_response()
+        } else if has_misplaced_override(&request) {
+            let detail = "X-HTTP-Method-Override is not supported for this request";
+            let hint = "send it with POST to the upload's URL, or use the method itself";
+            ApiError::bad_request(detail, hint).into_response()
+        } else {
+            next.run(request).await
+        };
     response.headers_mut().insert(TUS, HeaderValue::from_static(VERSION));
     response
 }
@@ -91,9 +92,9 @@ pub(crate) async fn begin(
     // connection on which they are about to send the file.
     drop(to_bytes(body, 0).await);
 
-    let file: Option<FileId> = parameters.parsed("blake3", "64 hexadecimal digits")?;
+    let expected_hash: Option<FileId> = parameters.parsed("blake3", "64 hexadecimal digits")?;
     parameters.finish()?;
-    let bytes = number(&headers, LENGTH).ok_or_else(|| {
+    let total_bytes = number(&headers, LENGTH).ok_or_else(|| {
         let hint = "send `Upload-Length`, so that the node can reserve space for the whole file";
         ApiError::bad_request("the file size is missing", hint)
     })?;
@@ -105,14 +106,15 @@ pub(crate) async fn begin(
 
     let uploads = app.publisher.uploads().clone();
     let begin = move || {
-        let id = uploads.begin(file, bytes)?;
+        let id = uploads.begin(expected_hash, total_bytes)?;
         if let Some(metadata) = metadata {
             uploads.set_metadata(&id, metadata.as_bytes())?;
         }
         Ok::<_, UploadError>((uploads.arrived(&id)?, id))
     };
-    let (arrived, id) = blocking(begin).await?;
-    let headers = [(LOCATION, format!("/api/v1/uploads/{id}")), (OFFSET, arrived.to_string())];
+    let (received_bytes, id) = blocking(begin).await?;
+    let headers =
+        [(LOCATION, format!("/api/v1/uploads/{id}")), (OFFSET, received_bytes.to_string())];
     Ok((StatusCode::CREATED, headers).into_response())
 }
 
@@ -133,11 +135,11 @@ pub(crate) async fn begin(
 pub(crate) async fn offset(app: App, Segment(id): Segment) -> ApiResult<Response> {
     let id: UploadId = id.parse()?;
     let uploads = app.publisher.uploads().clone();
-    let bytes = id.bytes;
+    let total_bytes = id.bytes;
     let read = move || Ok::<_, UploadError>((uploads.arrived(&id)?, uploads.metadata(&id)?));
-    let (arrived, metadata) = blocking(read).await?;
+    let (received_bytes, metadata) = blocking(read).await?;
 
-    let headers = [(OFFSET, arrived.to_string()), (LENGTH, bytes.to_string())];
+    let headers = [(OFFSET, received_bytes.to_string()), (LENGTH, total_bytes.to_string())];
     let mut response = headers.into_response();
     if let Ok(value) = HeaderValue::from_bytes(&metadata)
         && !value.is_empty()
@@ -196,9 +198,9 @@ pub(crate) async fn append_upload(
 
     let uploads = app.publisher.uploads().clone();
     let file = blocking(move || uploads.go_on(&id, offset)).await?;
-    let sent =
+    let written_bytes =
         write_chunks(stream.into_data_stream(), file.into(), remaining_bytes, too_large).await?;
-    Ok((StatusCode::NO_CONTENT, [(OFFSET, (offset + sent).to_string())]).into_response())
+    Ok((StatusCode::NO_CONTENT, [(OFFSET, (offset + written_bytes).to_string())]).into_response())
 }
 
 /// Cancel an upload that has not been shared
@@ -279,12 +281,12 @@ pub(crate) async fn tus_options() -> Response {
 }
 
 /// Returns the `upload` parameter, which names a completed upload in place of a request body.
-pub(crate) fn named(parameters: &mut Parameters) -> ApiResult<Option<UploadId>> {
+pub(crate) fn upload_parameter(parameters: &mut Parameters) -> ApiResult<Option<UploadId>> {
     parameters.parsed("upload", "the last segment of the URL that POST /api/v1/uploads returned")
 }
 
 /// Returns the file of a completed upload.
-pub(crate) async fn completed(app: &App, id: UploadId) -> ApiResult<Received> {
+pub(crate) async fn completed_file(app: &App, id: UploadId) -> ApiResult<Received> {
     let uploads = app.publisher.uploads().clone();
     blocking(move || -> Result<_, UploadError> { uploads.whole(&id) }).await
 }

@@ -130,12 +130,12 @@ impl App {
 
     #[must_use]
     pub fn with_jobs(self, jobs: Jobs) -> Self {
-        self.changed(|state| state.jobs = Some(jobs))
+        self.with_state_change(|state| state.jobs = Some(jobs))
     }
 
     #[must_use]
     pub fn with_mailer(self, mailer: Option<Mailer>) -> Self {
-        self.changed(|state| state.mailer = mailer.map(Into::into))
+        self.with_state_change(|state| state.mailer = mailer.map(Into::into))
     }
 
     pub fn jobs(&self) -> ApiResult<Jobs> {
@@ -157,14 +157,17 @@ impl App {
 
     /// Fetches the link with a URL now, or those of a dataset, or else all.
     pub async fn fetch_links(&self, name: Option<&str>) -> ApiResult<LinkList> {
-        let mut dataset = None;
-        if let Some(name) = name.and_then(|name| name.parse().ok()) {
-            dataset = self.publisher.own_dataset(name).await.ok();
+        // The name is that of a dataset, or a link's URL.
+        let mut named_dataset = None;
+        if let Some(dataset_name) = name.and_then(|name| name.parse().ok()) {
+            named_dataset = self.publisher.own_dataset(dataset_name).await.ok();
         }
 
-        let list = self.links()?.fetch_now(|link_dataset, url| {
-            Some(link_dataset) == dataset || name.is_none_or(|wanted| wanted == url)
-        });
+        let is_selected = |dataset, url: &str| match name {
+            Some(name) => named_dataset == Some(dataset) || name == url,
+            None => true,
+        };
+        let list = self.links()?.fetch_now(is_selected);
         if list.links.is_empty() {
             let hint = "`dela links` lists the links, and `dela links on` finds new ones";
             return Err(ApiError::new(Kind::NotFound, "no such link is being checked", hint));

@@ -36,34 +36,45 @@ pub(crate) fn invalid(text: &str) -> Failure {
 }
 
 fn evaluate(text: &str, now: Timestamp) -> Option<Timestamp> {
-    let (mut millis, mut rest) = if let Some(rest) = text.strip_prefix("NOW") {
-        (i64::try_from(now.as_millis()).ok()?, rest)
-    } else {
-        let (start, rest) = text.split_once('Z')?;
-        // The date takes 10 characters. The rest is parsed on 1970-01-01 to get the time since
-        // midnight.
-        let time = Timestamp::parse_rfc3339(&format!("1970-01-01{}Z", start.get(10..)?))?;
-        (midnight(Day::parse(start)?) + i64::try_from(time.as_millis()).ok()?, rest)
-    };
-    // Each step is a sign, a number unless it rounds, and a unit.
-    while let Some(sign) = rest.chars().next() {
-        rest = rest.get(1..)?;
-        let (number, after) = rest.split_at(rest.bytes().take_while(u8::is_ascii_digit).count());
-        let (name, after) =
-            after.split_at(after.bytes().take_while(u8::is_ascii_uppercase).count());
-        rest = after;
-        millis = match (sign, number) {
-            ('/', "") => round(millis, unit(name)?)?,
-            ('+', _) => add(millis, number.parse().ok()?, unit(name)?)?,
-            ('-', _) => add(millis, -number.parse::<i64>().ok()?, unit(name)?)?,
+    let (mut millis, mut steps) = parse_start(text, now)?;
+
+    // Each step is a sign, a number unless it rounds, and a unit: `-1MONTH` or `/DAY`.
+    while let Some(sign) = steps.chars().next() {
+        let (number, after_number) = split_while(steps.get(1..)?, u8::is_ascii_digit);
+        let (unit_name, later_steps) = split_while(after_number, u8::is_ascii_uppercase);
+        let unit = parse_unit(unit_name)?;
+        millis = match sign {
+            '/' if number.is_empty() => round_down(millis, unit)?,
+            '+' => add(millis, number.parse().ok()?, unit)?,
+            '-' => add(millis, -number.parse::<i64>().ok()?, unit)?,
             _ => return None,
         };
+        steps = later_steps;
     }
+
     // A time before 1970 is clamped to the Unix epoch.
     Some(Timestamp::from_millis(u64::try_from(millis).unwrap_or(0)))
 }
 
-fn unit(name: &str) -> Option<Unit> {
+/// Returns the time that an expression starts with, in Unix milliseconds, and the steps after it.
+fn parse_start(text: &str, now: Timestamp) -> Option<(i64, &str)> {
+    if let Some(steps) = text.strip_prefix("NOW") {
+        return Some((i64::try_from(now.as_millis()).ok()?, steps));
+    }
+
+    // The date takes 10 characters. The rest is parsed on 1970-01-01 to get the time since midnight.
+    let (date_time, steps) = text.split_once('Z')?;
+    let time_of_day = Timestamp::parse_rfc3339(&format!("1970-01-01{}Z", date_time.get(10..)?))?;
+    let millis = midnight(Day::parse(date_time)?) + i64::try_from(time_of_day.as_millis()).ok()?;
+    Some((millis, steps))
+}
+
+/// Splits a text after its leading bytes of an ASCII class.
+fn split_while(text: &str, is_in_class: fn(&u8) -> bool) -> (&str, &str) {
+    text.split_at(text.bytes().take_while(is_in_class).count())
+}
+
+fn parse_unit(name: &str) -> Option<Unit> {
     Some(match name.strip_suffix('S').unwrap_or(name) {
         "MILLI" | "MILLISECOND" => Unit::Millis(1),
         "SECOND" => Unit::Millis(1_000),
@@ -78,10 +89,10 @@ fn unit(name: &str) -> Option<Unit> {
 
 fn add(millis: i64, count: i64, unit: Unit) -> Option<i64> {
     match unit {
-        Unit::Millis(size) => millis.checked_add(size.checked_mul(count)?),
-        Unit::Months(size) => {
+        Unit::Millis(unit_size) => millis.checked_add(unit_size.checked_mul(count)?),
+        Unit::Months(unit_size) => {
             let (month, day) = month_and_day(millis)?;
-            let month = month.checked_add(size.checked_mul(count)?)?;
+            let month = month.checked_add(unit_size.checked_mul(count)?)?;
             // A day that the new month lacks becomes its last day.
             let day = (1..=day).rev().find_map(|day| day_in(month, day))?;
             Some(midnight(day) + millis.rem_euclid(DAY_MILLIS))
@@ -89,7 +100,7 @@ fn add(millis: i64, count: i64, unit: Unit) -> Option<i64> {
     }
 }
 
-fn round(millis: i64, unit: Unit) -> Option<i64> {
+fn round_down(millis: i64, unit: Unit) -> Option<i64> {
     match unit {
         Unit::Millis(size) => millis.checked_sub(millis.rem_euclid(size)),
         Unit::Months(size) => {
@@ -107,8 +118,11 @@ fn midnight(day: Day) -> i64 {
 fn month_and_day(millis: i64) -> Option<(i64, i64)> {
     let day = Day::of_number(i32::try_from(millis.div_euclid(DAY_MILLIS) + EPOCH_DAY).ok()?)?;
     let text = day.to_string();
-    let mut parts = text.split('-').map(|part| part.parse::<i64>().ok());
-    Some((parts.next()?? * 12 + parts.next()?? - 1, parts.next()??))
+    let mut numbers = text.split('-').map(|part| part.parse::<i64>().ok());
+    let year = numbers.next()??;
+    let month = numbers.next()??;
+    let day_of_month = numbers.next()??;
+    Some((year * 12 + month - 1, day_of_month))
 }
 
 /// The inverse of [`month_and_day`], for the years 0 to 9999.

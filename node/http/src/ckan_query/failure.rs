@@ -47,21 +47,22 @@ impl Failure {
             }
             Self::Denied(message) => (
                 StatusCode::FORBIDDEN,
-                typed("Authorization Error", &format!("Access denied: {message}")),
+                error_object("Authorization Error", &format!("Access denied: {message}")),
             ),
-            Self::NotFound(message) => {
-                (StatusCode::NOT_FOUND, typed("Not Found Error", &format!("Not found: {message}")))
-            }
+            Self::NotFound(message) => (
+                StatusCode::NOT_FOUND,
+                error_object("Not Found Error", &format!("Not found: {message}")),
+            ),
             Self::Validation(field, message) => {
                 (StatusCode::CONFLICT, json!({ "__type": "Validation Error", field: [message] }))
             }
             Self::Query(message) => (
                 StatusCode::BAD_REQUEST,
-                typed("Search Query Error", &format!("Search Query is invalid: {message}")),
+                error_object("Search Query Error", &format!("Search Query is invalid: {message}")),
             ),
             Self::Server(status, message) => (
                 StatusCode::from_u16(status).unwrap_or(StatusCode::SERVICE_UNAVAILABLE),
-                typed("Search Error", &format!("Search error: {message}")),
+                error_object("Search Error", &format!("Search error: {message}")),
             ),
         };
 
@@ -74,7 +75,7 @@ impl Failure {
     }
 }
 
-fn typed(kind: &str, message: &str) -> Value {
+fn error_object(kind: &str, message: &str) -> Value {
     json!({ "__type": kind, "message": message })
 }
 

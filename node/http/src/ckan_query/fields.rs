@@ -62,6 +62,13 @@ const FIELDS: &[(&str, Field)] = &[
 /// The field that a [`Refinement`] filters by, because no [`Condition`] can.
 const CREATED: &str = "metadata_created";
 
+/// Where words are searched for.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+enum TextScope {
+    Title,
+    Anywhere,
+}
+
 /// A range of time.
 type Period = (Bound<Timestamp>, Bound<Timestamp>);
 
@@ -92,11 +99,11 @@ impl<'a> Fields<'a> {
     }
 
     /// Adds to a count of terms, and fails if it exceeds its limit.
-    fn count(counter: &Cell<usize>, more: usize, most: usize) -> Result<(), Failure> {
-        counter.set(counter.get().saturating_add(more));
-        if counter.get() > most {
+    fn count_terms(counter: &Cell<usize>, added: usize, limit: usize) -> Result<(), Failure> {
+        counter.set(counter.get().saturating_add(added));
+        if counter.get() > limit {
             return Err(Failure::Query(format!(
-                "the query has more than {most} terms of one kind"
+                "the query has more than {limit} terms of one kind"
             )));
         }
         Ok(())
@@ -114,12 +121,18 @@ impl<'a> Fields<'a> {
     }
 
     /// Returns the condition for the one organisation that a CKAN name or id means.
-    fn owner(&self, name: &str) -> Result<Condition, Failure> {
+    fn owner_condition(&self, name: &str) -> Result<Condition, Failure> {
         let Some(digits) = ckan::digits_of(name) else { return Ok(NOTHING) };
-        let all = self.owners()?;
-        let from = all.partition_point(|agency| agency.id.to_string() < digits);
-        let mut matching =
-            all.iter().skip(from).take_while(|agency| agency.id.to_string().starts_with(&digits));
+
+        // The owners are sorted by id, so those with this prefix are adjacent.
+        let owners = self.owners()?;
+        let first_match = owners.partition_point(|agency| agency.id.to_string() < digits);
+        let mut matching = owners
+            .iter()
+            .skip(first_match)
+            .take_while(|agency| agency.id.to_string().starts_with(&digits));
+
+        // A prefix that several owners share means none of them.
         match (matching.next(), matching.next()) {
             (Some(only), None) => Ok(Agency::condition(only)),
             _ => Ok(NOTHING),
@@ -127,7 +140,7 @@ impl<'a> Fields<'a> {
     }
 
     /// Returns the condition for the agencies whose CKAN name has this prefix.
-    fn agencies(&self, prefix: &str) -> Result<Condition, Failure> {
+    fn owner_prefix_condition(&self, prefix: &str) -> Result<Condition, Failure> {
         let fitting =
             self.owners()?.iter().filter(|agency| agency.package_name().starts_with(prefix));
         Ok(Condition::Any(fitting.map(Agency::condition).collect()))
@@ -152,16 +165,17 @@ impl<'a> Fields<'a> {
     fn take_created(
         &self,
         expression: Expression,
-        taken: &mut Vec<Period>,
+        created_ranges: &mut Vec<Period>,
     ) -> Result<Expression, Failure> {
         match expression {
             Expression::Term(Some(name), value) if name == CREATED => {
-                Self::count(&self.terms, 1, TERMS_MAX)?;
-                taken.push(self.period(&value)?);
+                Self::count_terms(&self.terms, 1, TERMS_MAX)?;
+                created_ranges.push(self.parse_period(&value)?);
                 Ok(Expression::Everything)
             }
             Expression::All(clauses) => {
-                let remaining = clauses.into_iter().map(|clause| self.take_created(clause, taken));
+                let remaining =
+                    clauses.into_iter().map(|clause| self.take_created(clause, created_ranges));
                 Ok(Expression::All(remaining.collect::<Result<_, _>>()?))
             }
             other => Ok(other),
@@ -174,79 +188,75 @@ impl<'a> Fields<'a> {
         fq: &[String],
         mut prepare: impl FnMut(Expression) -> Result<Expression, Failure>,
     ) -> Result<Condition, Failure> {
-        let mut all = vec![packages()];
+        let mut conditions = vec![packages()];
         match lucene::parse(q) {
             Ok(None) => {}
-            Ok(Some(expression)) => all.push(self.of(&prepare(expression)?)?),
+            Ok(Some(expression)) => {
+                conditions.push(self.translate_expression(&prepare(expression)?)?);
+            }
             // A query without a field was probably typed by a person, so invalid syntax is searched
             // for as plain words. CKAN is also lenient here.
             Err(_) if !q.contains(':') && q.len() <= lucene::QUERY_BYTES_MAX => {
-                all.push(self.words(q.to_owned())?);
+                conditions.push(self.words_condition(q.to_owned())?);
             }
             Err(error) => return Err(error.into()),
         }
         for filter in fq {
             if let Some(expression) = lucene::parse(filter)? {
-                all.push(self.of(&prepare(expression)?)?);
+                conditions.push(self.translate_expression(&prepare(expression)?)?);
             }
         }
-        Ok(Condition::All(all))
+        Ok(Condition::All(conditions))
     }
 
-    fn of(&self, expression: &Expression) -> Result<Condition, Failure> {
+    fn translate_expression(&self, expression: &Expression) -> Result<Condition, Failure> {
         Ok(match expression {
             Expression::Everything => Condition::Everything,
-            Expression::Term(None, value) => self.text_condition(value, false)?,
-            Expression::Term(Some(name), value) => self.term(name, value)?,
-            Expression::Not(not) => Condition::Not(Box::new(self.of(not)?)),
-            Expression::Any(any) => {
-                Condition::Any(any.iter().map(|clause| self.of(clause)).collect::<Result<_, _>>()?)
-            }
-            Expression::All(all) => self.all(all)?,
+            Expression::Term(None, value) => self.text_condition(value, TextScope::Anywhere)?,
+            Expression::Term(Some(name), value) => self.translate_term(name, value)?,
+            Expression::Not(not) => Condition::Not(Box::new(self.translate_expression(not)?)),
+            Expression::Any(any) => Condition::Any(
+                any.iter()
+                    .map(|clause| self.translate_expression(clause))
+                    .collect::<Result<_, _>>()?,
+            ),
+            Expression::All(all) => self.translate_conjunction(all)?,
         })
     }
 
     /// Translates a conjunction. Its plain words are searched for together, because stop words such
     /// as `och` and `the` can only be dropped from the whole.
-    fn all(&self, all: &[Expression]) -> Result<Condition, Failure> {
+    fn translate_conjunction(&self, clauses: &[Expression]) -> Result<Condition, Failure> {
         let mut words: Vec<&str> = Vec::new();
-        let mut conditions = Vec::with_capacity(all.len());
-        for expression in all {
+        let mut conditions = Vec::with_capacity(clauses.len());
+        for expression in clauses {
             match expression {
                 Expression::Term(None, Value::Word(word)) => words.push(word),
-                other => conditions.push(self.of(other)?),
+                other => conditions.push(self.translate_expression(other)?),
             }
         }
         if !words.is_empty() {
-            conditions.push(self.words(words.join(" "))?);
+            conditions.push(self.words_condition(words.join(" "))?);
         }
         Ok(Condition::All(conditions))
     }
 
-    fn term(&self, name: &str, value: &Value) -> Result<Condition, Failure> {
-        Self::count(&self.terms, 1, TERMS_MAX)?;
+    fn translate_term(&self, name: &str, value: &Value) -> Result<Condition, Failure> {
+        Self::count_terms(&self.terms, 1, TERMS_MAX)?;
         if name == CREATED {
             return Err(Failure::Query(format!(
                 "{CREATED} is supported only in package_search, and not within OR or NOT"
             )));
         }
 
-        let field = FIELDS.iter().find(|(known, _)| *known == name).map(|(_, field)| *field);
-        let field = field.ok_or_else(|| {
-            let known: Vec<&str> = FIELDS.iter().map(|(known, _)| *known).collect();
-            Failure::Query(format!(
-                "undefined field {}; the supported fields are {}, {CREATED}",
-                shown(name),
-                known.join(", ")
-            ))
-        })?;
+        let field = find_field(name)?;
 
         if let Field::Modified = field {
-            let (from, to) = self.period(value)?;
+            let (from, to) = self.parse_period(value)?;
             return Ok(Condition::Signed(from, to));
         }
         // `field:*` matches the entries that have any value in the field.
-        if is_anything(value) {
+        if matches_any_value(value) {
             return Ok(match field {
                 Field::Group => Condition::Has(Term::Theme),
                 Field::Tag => Condition::Has(Term::Tag),
@@ -256,8 +266,8 @@ impl<'a> Fields<'a> {
         }
 
         match field {
-            Field::Title => self.text_condition(value, true),
-            Field::Text => self.text_condition(value, false),
+            Field::Title => self.text_condition(value, TextScope::Title),
+            Field::Text => self.text_condition(value, TextScope::Anywhere),
             _ => match value {
                 Value::Word(text) | Value::Phrase(text) => self.exact_condition(field, text.trim()),
                 Value::Beginning(text) => self.prefix_condition(field, text),
@@ -275,7 +285,7 @@ impl<'a> Fields<'a> {
                 None => NOTHING,
             },
             Field::Name => Condition::Is(Term::Package, text.to_owned()),
-            Field::Organization => self.owner(text)?,
+            Field::Organization => self.owner_condition(text)?,
             Field::Group => vocabulary::theme(text)
                 .map_or(NOTHING, |theme| Condition::Is(Term::Theme, theme.code.to_owned())),
             Field::Tag => ckan::tag(text).map_or(NOTHING, |tag| Condition::Is(Term::Tag, tag)),
@@ -293,18 +303,15 @@ impl<'a> Fields<'a> {
     }
 
     fn prefix_condition(&self, field: Field, text: &str) -> Result<Condition, Failure> {
-        Self::count(&self.searched, 1, SEARCHED_MAX)?;
+        Self::count_terms(&self.searched, 1, SEARCHED_MAX)?;
         let begins = |term| Condition::Begins(term, text.to_owned());
         Ok(match field {
             Field::Name => begins(Term::Package),
             Field::Tag => begins(Term::Tag),
             Field::Format => begins(Term::Format),
             Field::Licence => begins(Term::LicenceId),
-            Field::Group => begins_in(Term::Theme, vocabulary::THEMES.iter(), |theme| {
-                let begins = theme.code.to_lowercase().starts_with(text);
-                begins.then(|| theme.code.to_owned())
-            }),
-            Field::Organization => self.agencies(text)?,
+            Field::Group => theme_prefix_condition(text),
+            Field::Organization => self.owner_prefix_condition(text)?,
             Field::Constant(constant) if constant.starts_with(text) => Condition::Everything,
             Field::Constant(_) => NOTHING,
             Field::Id | Field::Title | Field::Text | Field::Modified => {
@@ -316,16 +323,22 @@ impl<'a> Fields<'a> {
     }
 
     /// Returns the condition for free text.
-    fn words(&self, text: String) -> Result<Condition, Failure> {
-        Self::count(&self.searched, text.split_whitespace().count(), SEARCHED_MAX)?;
+    fn words_condition(&self, text: String) -> Result<Condition, Failure> {
+        Self::count_terms(&self.searched, text.split_whitespace().count(), SEARCHED_MAX)?;
         Ok(Condition::Words(text))
     }
 
     /// Returns the condition for a value that is searched for as words.
-    fn text_condition(&self, value: &Value, in_title: bool) -> Result<Condition, Failure> {
+    fn text_condition(&self, value: &Value, scope: TextScope) -> Result<Condition, Failure> {
         if let Value::Word(text) | Value::Phrase(text) | Value::Beginning(text) = value {
-            Self::count(&self.searched, text.split_whitespace().count().max(1), SEARCHED_MAX)?;
+            Self::count_terms(
+                &self.searched,
+                text.split_whitespace().count().max(1),
+                SEARCHED_MAX,
+            )?;
         }
+
+        let in_title = scope == TextScope::Title;
         Ok(match value {
             Value::Word(text) if in_title => Condition::Title(text.clone()),
             Value::Word(text) => Condition::Words(text.clone()),
@@ -338,18 +351,18 @@ impl<'a> Fields<'a> {
         })
     }
 
-    fn period(&self, value: &Value) -> Result<Period, Failure> {
+    fn parse_period(&self, value: &Value) -> Result<Period, Failure> {
         let bound = |end: &RangeBound| -> Result<Bound<Timestamp>, Failure> {
             let Some(text) = &end.value else { return Ok(Bound::Unbounded) };
-            let at = date_math::moment(text, self.now)?;
-            Ok(if end.inclusive { Bound::Included(at) } else { Bound::Excluded(at) })
+            let time = date_math::moment(text, self.now)?;
+            Ok(if end.inclusive { Bound::Included(time) } else { Bound::Excluded(time) })
         };
         match value {
             Value::Anything => Ok((Bound::Unbounded, Bound::Unbounded)),
             Value::Range(from, to) => Ok((bound(from)?, bound(to)?)),
             Value::Word(text) | Value::Phrase(text) => {
-                let at = date_math::moment(text, self.now)?;
-                Ok((Bound::Included(at), Bound::Included(at)))
+                let time = date_math::moment(text, self.now)?;
+                Ok((Bound::Included(time), Bound::Included(time)))
             }
             Value::Beginning(text) => Err(date_math::invalid(text)),
         }
@@ -368,7 +381,19 @@ pub(crate) const fn select(condition: Condition, offset: usize, limit: usize) ->
     Selection { condition, order: Vec::new(), offset, limit, counted: Vec::new() }
 }
 
-fn is_anything(value: &Value) -> bool {
+fn find_field(name: &str) -> Result<Field, Failure> {
+    if let Some((_, field)) = FIELDS.iter().find(|(known, _)| *known == name) {
+        return Ok(*field);
+    }
+    let supported: Vec<&str> = FIELDS.iter().map(|(known, _)| *known).collect();
+    Err(Failure::Query(format!(
+        "undefined field {}; the supported fields are {}, {CREATED}",
+        shown(name),
+        supported.join(", ")
+    )))
+}
+
+fn matches_any_value(value: &Value) -> bool {
     match value {
         Value::Anything => true,
         Value::Range(from, to) => from.value.is_none() && to.value.is_none(),
@@ -376,20 +401,20 @@ fn is_anything(value: &Value) -> bool {
     }
 }
 
-fn begins_in<T>(
-    term: Term,
-    all: impl Iterator<Item = T>,
-    value: impl Fn(&T) -> Option<String>,
-) -> Condition {
-    Condition::Any(all.filter_map(|one| value(&one)).map(|v| Condition::Is(term, v)).collect())
+fn theme_prefix_condition(prefix: &str) -> Condition {
+    let themes = vocabulary::THEMES.iter();
+    let matching = themes.filter(|theme| theme.code.to_lowercase().starts_with(prefix));
+    Condition::Any(
+        matching.map(|theme| Condition::Is(Term::Theme, theme.code.to_owned())).collect(),
+    )
 }
 
 /// Parses `sort` into keys, each with whether it descends.
-pub(crate) fn order(text: &str) -> Result<Vec<(SortKey, bool)>, Failure> {
+pub(crate) fn parse_sort(text: &str) -> Result<Vec<(SortKey, bool)>, Failure> {
     let invalid = |why: String| Failure::Query(format!("Invalid \"sort\" parameter: {why}"));
     let mut order = Vec::new();
-    for part in text.split(',').map(str::trim).filter(|part| !part.is_empty()) {
-        let mut words = part.split_whitespace();
+    for clause in text.split(',').map(str::trim).filter(|clause| !clause.is_empty()) {
+        let mut words = clause.split_whitespace();
         let name = words.next().unwrap_or_default();
         let direction = words.next();
         let key = match name {
@@ -414,7 +439,7 @@ pub(crate) fn order(text: &str) -> Result<Vec<(SortKey, bool)>, Failure> {
             _ => return Err(invalid(format!("{} must be followed by asc or desc", shown(name)))),
         };
         if words.next().is_some() {
-            return Err(invalid(shown(part)));
+            return Err(invalid(shown(clause)));
         }
         order.push((key, descending));
     }
@@ -432,15 +457,15 @@ mod tests {
     #[test]
     fn a_sort_order_is_a_list_of_fields_with_directions() {
         let descends = false;
-        assert_eq!(order("id asc").unwrap(), [(SortKey::Basic(Key::Id), descends)]);
-        assert_eq!(order("score desc, metadata_modified desc").unwrap().len(), 2);
-        assert_eq!(order(" ").unwrap(), []);
+        assert_eq!(parse_sort("id asc").unwrap(), [(SortKey::Basic(Key::Id), descends)]);
+        assert_eq!(parse_sort("score desc, metadata_modified desc").unwrap().len(), 2);
+        assert_eq!(parse_sort(" ").unwrap(), []);
     }
 
     #[test]
     fn an_invalid_sort_order_is_rejected() {
         for bad in ["name", "name up", "views_recent desc", "name asc asc"] {
-            assert!(order(bad).is_err(), "{bad}");
+            assert!(parse_sort(bad).is_err(), "{bad}");
         }
     }
 }

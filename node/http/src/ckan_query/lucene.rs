@@ -105,10 +105,10 @@ pub(crate) fn parse(text: &str) -> Result<Option<Expression>, LuceneError> {
     }
 
     let mut parser = Parser { tokens: tokens.into_iter().peekable(), depth: 0 };
-    let found = parser.disjunction(None)?;
+    let expression = parser.disjunction(None)?;
     match parser.tokens.next() {
-        None => Ok(Some(found)),
-        Some(token) => Err(LuceneError::Unexpected(token.shown())),
+        None => Ok(Some(expression)),
+        Some(token) => Err(LuceneError::Unexpected(token.describe())),
     }
 }
 
@@ -132,7 +132,7 @@ impl Token {
         matches!(self, Self::Value(_) | Self::Star)
     }
 
-    fn shown(&self) -> String {
+    fn describe(&self) -> String {
         match self {
             Self::Open => "(".to_owned(),
             Self::Close => ")".to_owned(),
@@ -166,27 +166,27 @@ impl Lexer<'_> {
             let can_boost =
                 || tokens.last().is_some_and(|last| last.is_value() || *last == Token::Close);
             let token = match c {
-                '(' => self.sign(Token::Open),
-                ')' => self.sign(Token::Close),
-                '+' => self.sign(Token::Must),
-                '-' | '!' => self.sign(Token::Not),
-                '"' => Token::Value(Value::Phrase(self.phrase()?)),
-                '[' | '{' => Token::Value(self.range()?),
+                '(' => self.consume_as(Token::Open),
+                ')' => self.consume_as(Token::Close),
+                '+' => self.consume_as(Token::Must),
+                '-' | '!' => self.consume_as(Token::Not),
+                '"' => Token::Value(Value::Phrase(self.read_phrase()?)),
+                '[' | '{' => Token::Value(self.read_range()?),
                 '&' | '|' => self.binary_operator(c)?,
                 '^' if can_boost() => {
-                    self.boost()?;
+                    self.skip_boost()?;
                     continue;
                 }
                 '~' => return Err(LuceneError::Fuzzy),
                 ':' | ']' | '}' | '^' => return Err(LuceneError::Unexpected(c.to_string())),
-                _ => self.word()?,
+                _ => self.read_word()?,
             };
             tokens.push(token);
         }
         Ok(tokens)
     }
 
-    fn sign(&mut self, token: Token) -> Token {
+    fn consume_as(&mut self, token: Token) -> Token {
         self.chars.next();
         token
     }
@@ -200,7 +200,7 @@ impl Lexer<'_> {
         Ok(if c == '&' { Token::And } else { Token::Or })
     }
 
-    fn phrase(&mut self) -> Result<String, LuceneError> {
+    fn read_phrase(&mut self) -> Result<String, LuceneError> {
         self.chars.next();
         let mut text = String::new();
         loop {
@@ -213,7 +213,7 @@ impl Lexer<'_> {
     }
 
     /// Skips a boost such as `^4`, which affects only the ranking and not which entries match.
-    fn boost(&mut self) -> Result<(), LuceneError> {
+    fn skip_boost(&mut self) -> Result<(), LuceneError> {
         self.chars.next();
         let mut digits = 0;
         while self.chars.next_if(|c| c.is_ascii_digit() || *c == '.').is_some() {
@@ -224,32 +224,34 @@ impl Lexer<'_> {
 
     /// Reads a range such as `[a TO b}`. A bracket includes its bound, a brace excludes it, and `*`
     /// leaves that end open.
-    fn range(&mut self) -> Result<Value, LuceneError> {
-        let opened = self.chars.next();
-        let from = self.end()?;
-        if self.end()?.as_deref() != Some("TO") {
+    fn read_range(&mut self) -> Result<Value, LuceneError> {
+        // The form is `[a TO b]`. A brace instead of a bracket excludes that bound.
+        let opening = self.chars.next();
+        let from = self.range_word()?;
+        if self.range_word()?.as_deref() != Some("TO") {
             return Err(LuceneError::Range);
         }
-        let to = self.end()?;
-        while self.chars.next_if(|c| c.is_whitespace()).is_some() {}
-        let closed = self.chars.next().filter(|c| matches!(c, ']' | '}'));
-        let closed = closed.ok_or(LuceneError::Range)?;
+        let to = self.range_word()?;
+        self.skip_whitespace();
+        let Some(closing @ (']' | '}')) = self.chars.next() else { return Err(LuceneError::Range) };
 
-        let value = |text: Option<String>| match text {
-            None => Err(LuceneError::Range),
-            Some(text) => Ok(Some(text).filter(|text| text != "*")),
-        };
+        let (Some(from), Some(to)) = (from, to) else { return Err(LuceneError::Range) };
+        let unless_open = |text: String| (text != "*").then_some(text);
         Ok(Value::Range(
-            RangeBound { value: value(from)?, inclusive: opened == Some('[') },
-            RangeBound { value: value(to)?, inclusive: closed == ']' },
+            RangeBound { value: unless_open(from), inclusive: opening == Some('[') },
+            RangeBound { value: unless_open(to), inclusive: closing == ']' },
         ))
     }
 
-    /// Reads one word within a range.
-    fn end(&mut self) -> Result<Option<String>, LuceneError> {
+    fn skip_whitespace(&mut self) {
         while self.chars.next_if(|c| c.is_whitespace()).is_some() {}
+    }
+
+    /// Reads one word within a range.
+    fn range_word(&mut self) -> Result<Option<String>, LuceneError> {
+        self.skip_whitespace();
         if self.chars.peek() == Some(&'"') {
-            return self.phrase().map(Some);
+            return self.read_phrase().map(Some);
         }
         let mut text = String::new();
         while let Some(c) = self.chars.next_if(|c| !c.is_whitespace() && !matches!(c, ']' | '}')) {
@@ -259,23 +261,23 @@ impl Lexer<'_> {
                 text.push(c);
             }
         }
-        Ok(Some(text).filter(|text| !text.is_empty()))
+        Ok((!text.is_empty()).then_some(text))
     }
 
     /// Reads a word, or a field name if a colon follows.
-    fn word(&mut self) -> Result<Token, LuceneError> {
+    fn read_word(&mut self) -> Result<Token, LuceneError> {
+        // Wildcards are counted, and are not part of the text. Only one, at the end, is supported.
         let mut text = String::new();
         let mut stars = 0;
         let mut ends_in_star = false;
         let mut has_escape = false;
 
         while let Some(&c) = self.chars.peek() {
-            if c.is_whitespace() || matches!(c, '(' | ')' | '"' | '[' | ']' | '{' | '}' | '^' | '~')
-            {
+            if ends_word(c) {
                 break;
             }
             if c == ':' {
-                return Ok(self.field(text));
+                return Ok(self.finish_field_name(text));
             }
 
             self.chars.next();
@@ -304,10 +306,14 @@ impl Lexer<'_> {
         })
     }
 
-    fn field(&mut self, name: String) -> Token {
+    fn finish_field_name(&mut self, name: String) -> Token {
         self.chars.next();
         Token::Field(if name.is_empty() { "*".to_owned() } else { name })
     }
+}
+
+const fn ends_word(c: char) -> bool {
+    c.is_whitespace() || matches!(c, '(' | ')' | '"' | '[' | ']' | '{' | '}' | '^' | '~')
 }
 
 struct Parser<I: Iterator<Item = Token>> {
@@ -322,12 +328,12 @@ impl<I: Iterator<Item = Token>> Parser<I> {
         if self.depth > DEPTH_MAX {
             return Err(LuceneError::TooDeep);
         }
-        let mut any = vec![self.conjunction(field)?];
+        let mut alternatives = vec![self.conjunction(field)?];
         while self.tokens.next_if_eq(&Token::Or).is_some() {
-            any.push(self.conjunction(field)?);
+            alternatives.push(self.conjunction(field)?);
         }
         self.depth -= 1;
-        Ok(combine(any, Expression::Any))
+        Ok(combine(alternatives, Expression::Any))
     }
 
     /// Parses operands that are adjacent or joined by AND.
@@ -342,14 +348,14 @@ impl<I: Iterator<Item = Token>> Parser<I> {
 
     /// Parses a term with its prefix operators (`+`, `-` and NOT).
     fn unary(&mut self, field: Option<&str>) -> Result<Expression, LuceneError> {
-        let mut negative = false;
+        let mut is_negated = false;
         while let Some(sign) =
             self.tokens.next_if(|token| matches!(token, Token::Not | Token::Must))
         {
-            negative ^= sign == Token::Not;
+            is_negated ^= sign == Token::Not;
         }
-        let found = self.term(field)?;
-        Ok(if negative { Expression::Not(Box::new(found)) } else { found })
+        let term = self.term(field)?;
+        Ok(if is_negated { Expression::Not(Box::new(term)) } else { term })
     }
 
     /// Parses a value or a group. `field` is the name that applies to it, as in `field:(a OR b)`.
@@ -367,7 +373,7 @@ impl<I: Iterator<Item = Token>> Parser<I> {
                 None => Expression::Everything,
                 Some(field) => Expression::Term(Some(field.to_owned()), Value::Anything),
             }),
-            other => Err(LuceneError::Unexpected(other.shown())),
+            other => Err(LuceneError::Unexpected(other.describe())),
         }
     }
 
@@ -378,15 +384,15 @@ impl<I: Iterator<Item = Token>> Parser<I> {
         }
         match self.tokens.next() {
             Some(Token::Star) => Ok(Expression::Everything),
-            Some(other) => Err(LuceneError::Unexpected(other.shown())),
+            Some(other) => Err(LuceneError::Unexpected(other.describe())),
             None => Err(LuceneError::Missing("*:".to_owned())),
         }
     }
 }
 
 /// Returns a single expression unchanged, and combines several with `join`.
-fn combine(found: Vec<Expression>, join: fn(Vec<Expression>) -> Expression) -> Expression {
-    match <[Expression; 1]>::try_from(found) {
+fn combine(operands: Vec<Expression>, join: fn(Vec<Expression>) -> Expression) -> Expression {
+    match <[Expression; 1]>::try_from(operands) {
         Ok([only]) => only,
         Err(several) => join(several),
     }

@@ -86,15 +86,15 @@ async fn act(
     request: Request<Body>,
 ) -> Response {
     let (parts, body) = request.into_parts();
-    let help = help(&address, &name);
-    match answer(app, address, &name, &parts, body).await {
+    let help = help_url(&address, &name);
+    match run_action(app, address, &name, &parts, body).await {
         Err(failure) => failure.respond(&help),
-        Ok(success) => succeed(&help, &success),
+        Ok(success) => success_response(&help, &success),
     }
 }
 
 /// Returns the URL of an action's help.
-fn help(address: &PublicAddress, name: &str) -> String {
+fn help_url(address: &PublicAddress, name: &str) -> String {
     let mut query = form_urlencoded::Serializer::new(String::new());
     query.append_pair("name", &shown(name));
     address.of(&format!("/api/3/action/help_show?{}", query.finish()))
@@ -111,7 +111,7 @@ struct Success {
 }
 
 /// Runs an action.
-async fn answer(
+async fn run_action(
     app: App,
     address: PublicAddress,
     name: &str,
@@ -128,59 +128,61 @@ async fn answer(
     let query = parts.uri.query().unwrap_or_default();
     let arguments = Arguments::read(&parts.headers, query, &body)?;
     parameters::check(action, &arguments)?;
-    let callback = match arguments.text("callback")? {
-        Some(name) if parts.method != Method::POST => {
-            if !is_callback(&name) {
-                return Err(Failure::BadRequest(
-                    "callback is not a valid function name".to_owned(),
-                ));
-            }
-            Some(name)
-        }
-        _ => None,
-    };
+    let callback = jsonp_callback(&arguments, &parts.method)?;
 
     let is_large = is_large(action, &arguments)?;
     let table = match action {
         Action::DatastoreInfo | Action::DatastoreSearch => {
-            let id = arguments.either("resource_id", "id")?;
+            let id = arguments.text_or_alias("resource_id", "id")?;
             let id = id.ok_or_else(|| Failure::missing("resource_id"))?;
-            Some(datastore::table(&app, &address, id, &arguments).await?)
+            Some(datastore::find_resource_table(&app, &address, id, &arguments).await?)
         }
         _ => None,
     };
 
     let gaps = if is_ckan_listing(name) { app.index.gaps() } else { Vec::new() };
-    let answer = move || {
+    let work = move || {
         let warning = app.index.gap_message(&gaps)?.map(|message| message.english);
         let context = Context { index: &app.index, address: &address, table: table.as_ref() };
         Ok::<_, IndexError>((context.answer(action, &arguments), warning))
     };
 
     let outcome = if is_large {
-        blocking_large(answer).await
+        blocking_large(work).await
     } else if matches!(action, Action::DatastoreSearch) {
-        blocking_query(answer).await
+        blocking_query(work).await
     } else {
-        blocking(answer).await
+        blocking(work).await
     };
     let (result, warning) = outcome?;
     Ok(Success { result: result?, warning, callback })
 }
 
+/// Returns the JSONP callback of a request. It is ignored in a POST.
+fn jsonp_callback(arguments: &Arguments, method: &Method) -> Result<Option<String>, Failure> {
+    let Some(name) = arguments.text("callback")? else { return Ok(None) };
+    if method == Method::POST {
+        return Ok(None);
+    }
+    if !is_callback(&name) {
+        return Err(Failure::BadRequest("callback is not a valid function name".to_owned()));
+    }
+    Ok(Some(name))
+}
+
 /// Returns whether a request is costly enough to run under the limit for large responses.
 fn is_large(action: Action, arguments: &Arguments) -> Result<bool, Failure> {
-    let rows = match action {
+    let size_in_packages = match action {
         Action::ResourceSearch => return Ok(true),
         Action::DatastoreSearch if arguments.flag("distinct", false)? => return Ok(true),
         Action::CurrentPackages | Action::GroupPackageShow => {
-            arguments.natural("limit")?.unwrap_or(LIMIT_MAX)
+            arguments.natural_number("limit")?.unwrap_or(LIMIT_MAX)
         }
         // A row is much smaller than a package.
-        Action::DatastoreSearch => arguments.natural("limit")?.unwrap_or(0) / 10,
-        _ => arguments.natural("rows")?.unwrap_or(0),
+        Action::DatastoreSearch => arguments.natural_number("limit")?.unwrap_or(0) / 10,
+        _ => arguments.natural_number("rows")?.unwrap_or(0),
     };
-    Ok(rows > LARGE_ROWS || arguments.flag("include_datasets", false)?)
+    Ok(size_in_packages > LARGE_ROWS || arguments.flag("include_datasets", false)?)
 }
 
 /// Returns whether a JSONP callback is a plain function name. The browser runs the response as a
@@ -202,7 +204,7 @@ pub(crate) fn jsonp_response(callback: &str, mut json: Vec<u8>) -> Response {
 }
 
 /// Wraps a result in CKAN's success envelope.
-fn succeed(help: &str, Success { result, warning, callback }: &Success) -> Response {
+fn success_response(help: &str, Success { result, warning, callback }: &Success) -> Response {
     let mut body = Vec::with_capacity(result.len() + help.len() + 100);
     body.extend_from_slice(b"{\"help\": ");
     body.extend_from_slice(serde_json::json!(help).to_string().as_bytes());
@@ -225,7 +227,7 @@ pub(crate) fn fuzz(text: &str) {
     let body = axum::body::Bytes::copy_from_slice(text.as_bytes());
     for (query, body) in [(text, axum::body::Bytes::new()), ("", body)] {
         if let Ok(arguments) = Arguments::read(&axum::http::HeaderMap::new(), query, &body) {
-            drop((arguments.natural("rows"), arguments.list("fl"), arguments.texts("fq")));
+            drop((arguments.natural_number("rows"), arguments.list("fl"), arguments.texts("fq")));
             drop((parameters::check(Action::PackageSearch, &arguments), area::read(&arguments)));
             datastore::fuzz(&arguments);
         }
@@ -233,7 +235,7 @@ pub(crate) fn fuzz(text: &str) {
     if crate::ckan_query::lucene::parse(text).is_ok() {
         assert!(text.len() <= crate::ckan_query::lucene::QUERY_BYTES_MAX);
     }
-    drop(crate::ckan_query::fields::order(text));
+    drop(crate::ckan_query::fields::parse_sort(text));
     crate::ckan_query::date_math::fuzz(text);
     let is_sign = |c: char| !c.is_ascii_alphanumeric() && !"_$.".contains(c);
     assert!(!is_callback(text) || !text.contains(is_sign));

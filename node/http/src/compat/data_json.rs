@@ -32,31 +32,31 @@ use crate::response::openapi::NotModified;
 )]
 pub(crate) async fn data_json(
     app: App,
-    here: PublicAddress,
+    base_url: PublicAddress,
     request: ConditionalRequest,
     mut parameters: Parameters,
 ) -> ApiResult<Response> {
-    let named = parameters.one("agency")?;
+    let agency_name = parameters.one("agency")?;
     parameters.finish()?;
 
     let context = RequestContext::here();
     blocking_large(move || {
-        let agency = match named {
+        let agency = match agency_name {
             Some(name) => app.index.agency_named(&name)?,
             None => app.index.own(),
         };
         let query =
             if agency == app.index.own() { String::new() } else { format!("?agency={agency}") };
-        let address = here.of(&format!("/data.json{query}"));
+        let address = base_url.of(&format!("/data.json{query}"));
 
         let name = app.index.profile(&agency)?.name;
         let version = version_of(&app, &agency, "data.json")?
             .with(&address)
             .with(&name)
             .with(dela_core::site::national::version(&app.index, &agency)?);
-        let shared = (&app.response_cache, context.as_ref());
-        version.answer_shared(&request, "application/json", shared, || {
-            let descriptions = distributions::descriptions(&app.index, &here, &agency)?;
+        let shared_cache = (&app.response_cache, context.as_ref());
+        version.answer_shared(&request, "application/json", shared_cache, || {
+            let descriptions = distributions::descriptions(&app.index, &base_url, &agency)?;
             Ok(export::data_json(&descriptions, &name, &address))
         })
     })

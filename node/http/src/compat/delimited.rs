@@ -12,14 +12,14 @@ pub(super) fn write_line(
     quote: fn(&str, char) -> Cow<'_, str>,
     out: &mut impl Write,
 ) -> io::Result<()> {
-    let mut is_blank = true;
+    let mut is_single_empty_cell = true;
     for (index, cell) in cells.enumerate() {
         if index > 0 {
             write!(out, "{delimiter}")?;
         }
-        is_blank &= index == 0 && cell.as_ref().is_empty();
+        is_single_empty_cell &= index == 0 && cell.as_ref().is_empty();
         out.write_all(quote(cell.as_ref(), delimiter).as_bytes())?;
     }
     // Readers skip blank lines.
-    out.write_all(if is_blank { "\"\"\r\n" } else { "\r\n" }.as_bytes())
+    out.write_all(if is_single_empty_cell { "\"\"\r\n" } else { "\r\n" }.as_bytes())
 }

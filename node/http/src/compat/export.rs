@@ -72,16 +72,18 @@ impl Export {
 
     fn next_chunk(&mut self) -> ApiResult<Option<Vec<u8>>> {
         let Some(layout) = &mut self.layout else { return Ok(None) };
+        // Only the first chunk gets the opening text.
         let mut chunk = core::mem::take(&mut layout.opening);
         while chunk.len() < CHUNK_BYTES {
-            let needs_batch =
+            let is_batch_used_up =
                 self.batch.as_ref().is_none_or(|(batch, row)| *row >= batch.places().len());
-            if needs_batch {
+            if is_batch_used_up {
                 // The old batch is freed before the next is read.
                 self.batch = None;
                 self.batch = self.reader.next_batch()?.map(|batch| (batch, 0));
             }
             let Some((batch, row)) = &mut self.batch else {
+                // All rows are written.
                 chunk.extend_from_slice(layout.closing.as_bytes());
                 self.layout = None;
                 break;
@@ -129,6 +131,8 @@ impl Export {
         if let Some(body) = blocking_query(move || attempt.write_if_small()).await? {
             return Ok(Response::new(Body::from(body)));
         }
+
+        // A large export needs a permit, and is checked against the size limit before it starts.
         let permit = wait_for_download().await?;
         let rows = self.reader.clone();
         let name_bytes = self.layout.as_ref().map_or(0, |layout| layout.name_bytes);

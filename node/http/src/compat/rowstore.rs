@@ -67,8 +67,10 @@ impl RowStoreQuery {
                 "" => {}
                 // HTML forms also submit their empty fields.
                 "_limit" | "_offset" | "_callback" | "_file" | "_sort" if value.is_empty() => {}
-                "_limit" => parameters.limit = number(name, value)?.filter(|limit| *limit > 0),
-                "_offset" => parameters.offset = number(name, value)?.unwrap_or_default(),
+                "_limit" => {
+                    parameters.limit = parse_number(name, value)?.filter(|limit| *limit > 0);
+                }
+                "_offset" => parameters.offset = parse_number(name, value)?.unwrap_or_default(),
                 "_callback" if is_callback(value) => parameters.callback = Some(value.to_owned()),
                 "_callback" => {
                     let hint = "give the name of a function, such as callback";
@@ -79,15 +81,7 @@ impl RowStoreQuery {
                 EDITION | VERSION | COMPLETE | STRICT => {
                     parameters.pins.push((name.to_owned(), value.to_owned()));
                 }
-                "_sort" => {
-                    let value = value.to_lowercase();
-                    let (column, descending) = match value.rsplit_once(',') {
-                        Some((column, order)) if order.trim() == "desc" => (column, true),
-                        Some((column, order)) if order.trim() == "asc" => (column, false),
-                        _ => (value.as_str(), false),
-                    };
-                    parameters.sort = Some((column.trim().to_owned(), descending));
-                }
+                "_sort" => parameters.sort = Some(parse_sort(value)),
                 _ => parameters.columns.push((name.to_lowercase(), value.to_owned())),
             }
         }
@@ -96,7 +90,9 @@ impl RowStoreQuery {
 
     /// Fails if it selects or orders rows.
     fn refuse_for_export(&self) -> ApiResult<()> {
-        if *self == (Self { file: self.file.clone(), pins: self.pins.clone(), ..Self::default() }) {
+        let only_file_and_pins =
+            Self { file: self.file.clone(), pins: self.pins.clone(), ..Self::default() };
+        if *self == only_file_and_pins {
             return Ok(());
         }
         let detail = "an export has all rows, and takes no parameter other than _file";
@@ -105,13 +101,14 @@ impl RowStoreQuery {
     }
 
     /// Converts the parameters to a table query.
-    fn query(&self, names: &[String], table: &Table) -> ApiResult<Query> {
+    fn to_table_query(&self, column_names: &[String], table: &Table) -> ApiResult<Query> {
         let key_of = |name: &str| {
-            let position = names.iter().position(|known| known == name);
+            let position = column_names.iter().position(|known| known == name);
             let column = position.and_then(|index| table.columns().get(index));
             column.map(|column| column.key().to_owned()).ok_or_else(|| {
-                let names: String = names.join(", ").chars().take(COLUMNS_CHARS_MAX).collect();
-                let hint = format!("the columns are: {names}");
+                let column_names: String =
+                    column_names.join(", ").chars().take(COLUMNS_CHARS_MAX).collect();
+                let hint = format!("the columns are: {column_names}");
                 ApiError::bad_request(format!("there is no column {}", shown(name)), hint)
             })
         };
@@ -137,11 +134,22 @@ impl RowStoreQuery {
     }
 }
 
+/// Parses `COLUMN[,asc|,desc]` into the column in lower case, and whether it descends.
+fn parse_sort(value: &str) -> (String, bool) {
+    let value = value.to_lowercase();
+    let (column, descending) = match value.rsplit_once(',') {
+        Some((column, order)) if order.trim() == "desc" => (column, true),
+        Some((column, order)) if order.trim() == "asc" => (column, false),
+        _ => (value.as_str(), false),
+    };
+    (column.trim().to_owned(), descending)
+}
+
 /// The maximum length of the list of column names in an error.
 const COLUMNS_CHARS_MAX: usize = 400;
 
 /// Parses a number. As in RowStore, a negative number counts as absent.
-fn number(name: &str, value: &str) -> ApiResult<Option<usize>> {
+fn parse_number(name: &str, value: &str) -> ApiResult<Option<usize>> {
     let number: i64 = value.parse().map_err(|_| {
         let detail = format!("{name}={} is not a number", shown(value));
         ApiError::bad_request(detail, format!("use a whole number, such as {name}=100"))
@@ -150,22 +158,22 @@ fn number(name: &str, value: &str) -> ApiResult<Option<usize>> {
 }
 
 /// Returns RowStore's names for the columns, which are in lower case.
-fn names(table: &Table) -> Vec<String> {
+fn column_names(table: &Table) -> Vec<String> {
     let mut taken = BTreeSet::new();
     // Names that differ only in case get a numeric suffix. The last suffix of each name is
     // remembered, because a file can have thousands of such names.
-    let mut numbers: HashMap<String, usize> = HashMap::new();
-    let names = table.columns().iter().map(|column| {
-        let plain = column.key().to_lowercase();
-        let mut name = plain.clone();
+    let mut last_suffixes: HashMap<String, usize> = HashMap::new();
+    let column_names = table.columns().iter().map(|column| {
+        let lower_case = column.key().to_lowercase();
+        let mut name = lower_case.clone();
         while !taken.insert(name.clone()) {
-            let number = numbers.entry(plain.clone()).or_insert(1);
-            *number += 1;
-            name = format!("{plain}_{number}");
+            let suffix = last_suffixes.entry(lower_case.clone()).or_insert(1);
+            *suffix += 1;
+            name = format!("{lower_case}_{suffix}");
         }
         name
     });
-    names.collect()
+    column_names.collect()
 }
 
 /// Query a table through the RowStore API
@@ -202,13 +210,14 @@ fn names(table: &Table) -> Vec<String> {
 pub(crate) async fn rows(
     app: App,
     Segment(id): Segment,
-    here: PublicAddress,
+    base_url: PublicAddress,
     version: Version,
     request: ConditionalRequest,
 ) -> ApiResult<Response> {
     let accept = request.headers.get(ACCEPT).and_then(|accept| accept.to_str().ok());
     let is_browser = accept.is_some_and(|accept| accept.contains("text/html"));
-    answer(app, id, if is_browser { "html" } else { "json" }, here, request, version).await
+    respond_in_form(app, id, if is_browser { "html" } else { "json" }, base_url, request, version)
+        .await
 }
 
 /// Get a table's rows or metadata through the RowStore API
@@ -239,38 +248,39 @@ pub(crate) async fn rows(
 pub(crate) async fn form(
     app: App,
     Segments(segments): Segments,
-    here: PublicAddress,
+    base_url: PublicAddress,
     version: Version,
     request: ConditionalRequest,
 ) -> ApiResult<Response> {
     let [id, form] = <[String; 2]>::try_from(segments).unwrap_or_default();
-    answer(app, id, &form, here, request, version).await
+    respond_in_form(app, id, &form, base_url, request, version).await
 }
 
-async fn answer(
+async fn respond_in_form(
     app: App,
     id: String,
     form: &str,
-    here: PublicAddress,
+    base_url: PublicAddress,
     request: ConditionalRequest,
     version: Version,
 ) -> ApiResult<Response> {
     let mut parameters = RowStoreQuery::read(&request.query)?;
     let index = app.index.clone();
-    let wanted = id.clone();
-    let named = parameters.file.clone();
+    let requested_id = id.clone();
+    let requested_file = parameters.file.clone();
     let (dataset, file) = blocking(move || {
-        resolve(&index, &wanted, named).map_err(|error| unresolved(error, &wanted))
+        resolve(&index, &requested_id, requested_file)
+            .map_err(|error| resolve_error(error, &requested_id))
     })
     .await?;
 
-    let mut question = TableRequest { file, table: None, rest: parameters.pins.clone() };
-    let table = app.find_file_table(DatasetName::Id(dataset), &question).await?;
+    let mut table_request = TableRequest { file, table: None, rest: parameters.pins.clone() };
+    let table = app.find_file_table(DatasetName::Id(dataset), &table_request).await?;
     let Some(shared) = table.edition().cloned() else { unreachable!("a file was selected") };
-    let conditions = question.take_conditions(Some(&table))?;
+    let conditions = table_request.take_conditions(Some(&table))?;
     table.require(&conditions)?;
-    // The rest have the names of columns.
-    parameters.columns.extend(question.rest.into_iter().filter(|(name, _)| name != EDITION));
+    // A pin that was not taken as a condition has the name of a column, and filters on it.
+    parameters.columns.extend(table_request.rest.into_iter().filter(|(name, _)| name != EDITION));
 
     let path = format!("/rowstore/dataset/{}", url::segment(&id));
     let callback = parameters.callback.clone();
@@ -282,9 +292,16 @@ async fn answer(
         }
         "aliases" => json!(aliases(&id)),
         "json" => {
-            let make =
-                move || json(&parameters, &table, &conditions, &here.of(&path), &request.query);
-            return blocking_query(make).await;
+            let render = move || {
+                respond_with_rows(
+                    &parameters,
+                    &table,
+                    &conditions,
+                    &base_url.of(&path),
+                    &request.query,
+                )
+            };
+            return blocking_query(render).await;
         }
         "html" => {
             let page = format!("/dataset/{dataset}/table");
@@ -292,13 +309,14 @@ async fn answer(
             return Ok(Redirect::to(&page).into_response());
         }
         "info" => {
-            let make = move || Ok::<_, ApiError>(info(&id, &shared, &table, &here.of(&path)));
-            blocking(make).await?
+            let render =
+                move || Ok::<_, ApiError>(table_info(&id, &shared, &table, &base_url.of(&path)));
+            blocking(render).await?
         }
         "swagger" => {
-            let make =
-                move || Ok::<_, ApiError>(swagger(&id, table.outline(), &here.of("/rowstore")));
-            blocking(make).await?
+            let render =
+                move || Ok::<_, ApiError>(swagger(&id, table.outline(), &base_url.of("/rowstore")));
+            blocking(render).await?
         }
         _ => {
             let detail = format!("unknown table representation {}", shown(form));
@@ -318,15 +336,15 @@ fn aliases(id: &str) -> Vec<&str> {
 }
 
 /// Responds with a page of rows.
-fn json(
+fn respond_with_rows(
     parameters: &RowStoreQuery,
     table: &OpenTable,
     conditions: &Conditions,
     path: &str,
     query: &str,
 ) -> ApiResult<Response> {
-    let names = names(table.outline());
-    let request = Request::from(parameters.query(&names, table.outline())?);
+    let column_names = column_names(table.outline());
+    let request = Request::from(parameters.to_table_query(&column_names, table.outline())?);
     let began = Instant::now();
     let answer = table.answer(&request, conditions)?;
     let headers = answer_headers(table, &answer);
@@ -344,8 +362,8 @@ fn json(
     let query = pinned_query(table, query, &["_offset", "_limit"]);
     let link_at =
         |offset: usize| json!(format!("{path}/json?_offset={offset}&_limit={limit}&{query}"));
-    if let Some(before) = offset.checked_sub(limit) {
-        head["prev"] = link_at(before);
+    if let Some(previous) = offset.checked_sub(limit) {
+        head["prev"] = link_at(previous);
     }
     if let Some(next) = cursor.next_after() {
         head["next"] = link_at(next);
@@ -357,7 +375,7 @@ fn json(
     // The head's closing brace is removed, so that the rows can follow in the same object.
     write!(body, "{},\"results\":", head.strip_suffix('}').unwrap_or(&head))
         .map_err(body_too_long)?;
-    Export::new(cursor, json_objects(&names)).write_to(&mut body)?.map_err(body_too_long)?;
+    Export::new(cursor, json_objects(&column_names)).write_to(&mut body)?.map_err(body_too_long)?;
     body.write_all(b"}").map_err(body_too_long)?;
 
     let response = match &parameters.callback {
@@ -367,9 +385,9 @@ fn json(
     Ok((headers, response).into_response())
 }
 
-/// Returns the layout of a JSON array of objects, whose keys are `names` and values are strings.
-fn json_objects(names: &[String]) -> Layout {
-    let keys: Vec<String> = names.iter().map(|name| json!(name).to_string()).collect();
+/// Returns the layout of a JSON array of objects, with a string for each of `column_names`.
+fn json_objects(column_names: &[String]) -> Layout {
+    let keys: Vec<String> = column_names.iter().map(|name| json!(name).to_string()).collect();
     let name_bytes = keys.iter().map(String::len).sum();
     let objects = Layout::lines(move |batch, row, out| {
         out.write_all(b"{")?;
@@ -383,7 +401,7 @@ fn json_objects(names: &[String]) -> Layout {
 }
 
 /// Returns a table's metadata.
-fn info(id: &str, shared: &SharedEdition, table: &OpenTable, address: &str) -> Value {
+fn table_info(id: &str, shared: &SharedEdition, table: &OpenTable, address: &str) -> Value {
     /// RowStore's status code for a table that can be queried.
     const AVAILABLE: u8 = 3;
     json!({
@@ -392,7 +410,7 @@ fn info(id: &str, shared: &SharedEdition, table: &OpenTable, address: &str) -> V
         "identifier": id,
         "status": AVAILABLE,
         "created": shared.edition.issued_at.to_string(),
-        "columnnames": names(table.outline()),
+        "columnnames": column_names(table.outline()),
         "rowcount": table.rows(),
         "aliases": aliases(id),
     })
@@ -400,8 +418,8 @@ fn info(id: &str, shared: &SharedEdition, table: &OpenTable, address: &str) -> V
 
 /// Returns a Swagger 2.0 description of a table's API, which portals display.
 fn swagger(id: &str, table: &Table, base: &str) -> Value {
-    let (scheme, place) = base.split_once("://").unwrap_or(("http", base));
-    let (host, path) = place.split_once('/').unwrap_or((place, ""));
+    let (scheme, host_and_path) = base.split_once("://").unwrap_or(("http", base));
+    let (host, path) = host_and_path.split_once('/').unwrap_or((host_and_path, ""));
     let parameter = |name: &str, kind: &str, description: &str| {
         json!({
             "name": name, "in": "query", "required": false, "type": kind,
@@ -409,7 +427,7 @@ fn swagger(id: &str, table: &Table, base: &str) -> Value {
         })
     };
 
-    let columns = names(table).into_iter().map(|name| {
+    let columns = column_names(table).into_iter().map(|name| {
         parameter(&name, "string", "Only rows with this value, which may be a regular expression")
     });
     let options = [
@@ -447,7 +465,7 @@ fn swagger(id: &str, table: &Table, base: &str) -> Value {
 }
 
 /// Returns the problem for a RowStore id that does not resolve to exactly one file.
-fn unresolved(error: ResolveError, id: &str) -> ApiError {
+fn resolve_error(error: ResolveError, id: &str) -> ApiError {
     let detail = error.to_string();
     match error {
         ResolveError::NotFound => ApiError::new(
@@ -457,10 +475,10 @@ fn unresolved(error: ResolveError, id: &str) -> ApiError {
              here",
         ),
         ResolveError::SeveralDatasets(ids) => IndexError::Ambiguous { name: shown(id), ids }.into(),
-        ResolveError::SeveralTables(names) => ApiError::new(
+        ResolveError::SeveralTables(file_names) => ApiError::new(
             Kind::Ambiguous,
             detail,
-            format!("add _file= with one of {}", names.join(", ")),
+            format!("add _file= with one of {}", file_names.join(", ")),
         ),
         ResolveError::Index(error) => error.into(),
     }

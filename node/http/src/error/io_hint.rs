@@ -22,6 +22,7 @@ pub(super) fn io_hint(error: &io::Error) -> &'static str {
         return HINT_OPEN_FILES;
     }
 
+    // The error may wrap another I/O error, which has the real cause.
     let inner = error.get_ref().map(|inner| inner as &dyn std::error::Error);
     let mut causes = core::iter::successors(inner, |cause| cause.source());
     causes.find_map(|cause| cause.downcast_ref()).map_or(HINT_OTHER, io_hint)

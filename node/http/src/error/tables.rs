@@ -181,13 +181,13 @@ impl From<SqlFailure> for ApiError {
     fn from(failure: SqlFailure) -> Self {
         match failure {
             SqlFailure::Refused(error) => {
-                let mut refused =
-                    refused(&error.refusal).at_line(error.place.map(|(line, _)| line.into()));
+                let mut api_error = refused(&error.refusal);
                 if let Some((line, column)) = error.place {
-                    refused.problem.detail =
-                        format!("line {line}, column {column}: {}", refused.problem.detail);
+                    let problem = &mut api_error.problem;
+                    problem.line = Some(line.into());
+                    problem.detail = format!("line {line}, column {column}: {}", problem.detail);
                 }
-                refused.because(Cause::Table(error.refusal))
+                api_error.because(Cause::Table(error.refusal))
             }
             SqlFailure::Off => Self::new(
                 Kind::NotFound,

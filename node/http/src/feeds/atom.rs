@@ -76,16 +76,16 @@ struct Topic {
     page: String,
 }
 
-async fn everything(request: FeedRequest) -> Answer {
-    feed(request, |_, _| {
+async fn everything(request: FeedRequest) -> FeedResponse {
+    serve_feed(request, |_, _| {
         let page = with_query("/search", [("sort", "modified")]);
         Ok(Topic { title: String::new(), condition: packages(), key: "dataset".to_owned(), page })
     })
     .await
 }
 
-async fn custom(request: FeedRequest) -> Answer {
-    feed(request, |index, query| {
+async fn custom(request: FeedRequest) -> FeedResponse {
+    serve_feed(request, |index, query| {
         let mut q = String::new();
         let mut filters = Vec::new();
         for (name, value) in form_urlencoded::parse(query.as_bytes()) {
@@ -95,6 +95,7 @@ async fn custom(request: FeedRequest) -> Answer {
                 "q" => q = value.into_owned(),
                 "fq" => filters.push(value.into_owned()),
                 _ if name.starts_with('_') || value.is_empty() => {}
+                // Any other parameter is a filter on the field of its name.
                 _ => {
                     let value = value.replace('\\', "\\\\").replace('"', "\\\"");
                     filters.push(format!("{name}:\"{value}\""));
@@ -110,26 +111,26 @@ async fn custom(request: FeedRequest) -> Answer {
     .await
 }
 
-async fn search(request: FeedRequest) -> Answer {
-    feed(request, |index, query| {
+async fn search(request: FeedRequest) -> FeedResponse {
+    serve_feed(request, |index, query| {
         let mut parameters = Parameters::read(query)?;
         let request = search_request(&mut parameters)?;
         // These two are read elsewhere.
         drop((parameters.many("page"), parameters.many("lang")));
         parameters.finish()?;
 
-        let pairs = pairs(&request);
+        let pairs = search_parameters(&request);
         let key = serde_json::json!(["search", pairs]).to_string();
         let page = with_query("/search", pairs);
         let condition = index.condition(&request)?;
-        Ok(Topic { title: title(index, &request)?, condition, key, page })
+        Ok(Topic { title: search_title(index, &request)?, condition, key, page })
     })
     .await
 }
 
-async fn tag(Segment(name): Segment, request: FeedRequest) -> Answer {
+async fn tag(Segment(name): Segment, request: FeedRequest) -> FeedResponse {
     let name = without_extension(&name)?.to_owned();
-    feed(request, move |_, _| {
+    serve_feed(request, move |_, _| {
         let tag = ckan::tag(&name).unwrap_or_default();
         let condition = Condition::All(vec![packages(), Condition::Is(Term::Tag, tag)]);
         let page = with_query("/search", [("q", name.as_str())]);
@@ -138,9 +139,9 @@ async fn tag(Segment(name): Segment, request: FeedRequest) -> Answer {
     .await
 }
 
-async fn organization(Segment(name): Segment, request: FeedRequest) -> Answer {
+async fn organization(Segment(name): Segment, request: FeedRequest) -> FeedResponse {
     let name = without_extension(&name)?.to_owned();
-    feed(request, move |index, _| {
+    serve_feed(request, move |index, _| {
         let agency = index.agency_entry(&name)?;
         let id = agency.id;
         let page = if agency.is_listed() {
@@ -159,9 +160,9 @@ async fn organization(Segment(name): Segment, request: FeedRequest) -> Answer {
     .await
 }
 
-async fn group(Segment(name): Segment, request: FeedRequest) -> Answer {
+async fn group(Segment(name): Segment, request: FeedRequest) -> FeedResponse {
     let name = without_extension(&name)?.to_owned();
-    feed(request, move |_, _| {
+    serve_feed(request, move |_, _| {
         let theme = vocabulary::theme(&name).ok_or_else(|| no_such_feed(&name))?;
         let topic_condition = Condition::Is(Term::Theme, theme.code.to_owned());
         Ok(Topic {
@@ -175,9 +176,9 @@ async fn group(Segment(name): Segment, request: FeedRequest) -> Answer {
 }
 
 /// Serves the feed of the votes and applications that await the council.
-async fn council(app: App, address: PublicAddress, request: ConditionalRequest) -> Answer {
+async fn council(app: App, address: PublicAddress, request: ConditionalRequest) -> FeedResponse {
     blocking(move || {
-        let language = language(&request.query);
+        let language = requested_language(&request.query);
         let notices = app.reporter().waiting_for_council(language);
         let own_name = app.index.profile(&app.index.own())?.name;
 
@@ -188,34 +189,21 @@ async fn council(app: App, address: PublicAddress, request: ConditionalRequest) 
         }
 
         version.answer(&request, ATOM, || {
-            let page = || {
-                let page = with_query("/federation/council", [("lang", language.tag())]);
-                Link::new("alternate", "text/html", address.of(&page))
-            };
-            let item = |notice: &Notice| Item {
-                id: format!(
-                    "urn:uuid:{}",
-                    ckan::uuid(blake3::hash(notice.id.as_bytes()).as_bytes())
-                ),
-                title: notice.title.clone(),
-                language: Some(language.tag().to_owned()),
-                author: own_name.clone(),
-                author_uri: None,
-                published: None,
-                updated: notice.since,
-                summary: notice.text.clone(),
-                categories: vec![notice.kind.to_owned()],
-                links: vec![page()],
-            };
-
+            let page_url =
+                address.of(&with_query("/federation/council", [("lang", language.tag())]));
             let self_url = address.of(&with_query(&request.path, [("lang", language.tag())]));
+            let entries =
+                notices.iter().map(|notice| notice_entry(notice, &own_name, &page_url, language));
             let feed = Feed {
                 id: feed_id(&app, "council"),
                 title: format!("{} – Dela", COUNCIL.text(language)),
                 author: own_name.clone(),
                 updated: notices.iter().map(|notice| notice.since).max().unwrap_or_default(),
-                links: vec![Link::new("self", "application/atom+xml", self_url), page()],
-                entries: notices.iter().map(item).collect(),
+                links: vec![
+                    Link::new("self", "application/atom+xml", self_url),
+                    Link::new("alternate", "text/html", page_url.clone()),
+                ],
+                entries: entries.collect(),
             };
             feed.write().map_err(|error| ApiError::internal(&error))
         })
@@ -223,15 +211,31 @@ async fn council(app: App, address: PublicAddress, request: ConditionalRequest) 
     .await
 }
 
+fn notice_entry(notice: &Notice, author: &str, page_url: &str, language: Language) -> Item {
+    let uuid = ckan::uuid(blake3::hash(notice.id.as_bytes()).as_bytes());
+    Item {
+        id: format!("urn:uuid:{uuid}"),
+        title: notice.title.clone(),
+        language: Some(language.tag().to_owned()),
+        author: author.to_owned(),
+        author_uri: None,
+        published: None,
+        updated: notice.since,
+        summary: notice.text.clone(),
+        categories: vec![notice.kind.to_owned()],
+        links: vec![Link::new("alternate", "text/html", page_url.to_owned())],
+    }
+}
+
 const COUNCIL: Words = words("Väntar på nätverkets råd", "Waiting for the federation's council");
 
 /// The extractors that every feed needs.
 type FeedRequest = (App, PublicAddress, ConditionalRequest);
 
-type Answer = ApiResult<Response>;
+type FeedResponse = ApiResult<Response>;
 
 /// Returns the language of the `lang` parameter, which is Swedish by default.
-fn language(query: &str) -> Language {
+fn requested_language(query: &str) -> Language {
     let is_english =
         form_urlencoded::parse(query.as_bytes()).any(|(name, to)| name == "lang" && to == "en");
     if is_english { Language::English } else { Language::Swedish }
@@ -256,9 +260,17 @@ impl Update {
         Ok(Self { owner: index.owner_of(&entry)?, entry, file })
     }
 
-    fn at(&self) -> Timestamp {
+    fn changed_at(&self) -> Timestamp {
         let signed_at = self.entry.signed_at;
         self.file.as_ref().map_or(signed_at, |change| change.at.max(signed_at))
+    }
+
+    /// Adds everything that the feed's entry depends on.
+    fn add_to_version(&self, version: Version) -> Version {
+        let version =
+            version.with(self.entry.record.as_bytes()).with(&self.entry.agency.profile.name);
+        let Some(FileChange { name, at, is_new_edition, .. }) = &self.file else { return version };
+        version.with(name).with(at.as_millis().to_be_bytes()).with([u8::from(*is_new_edition)])
     }
 
     /// Returns the dataset's description, after a sentence that names the changed file.
@@ -273,10 +285,10 @@ impl Update {
 }
 
 /// Responds with a page of a feed. `topic` derives the feed's subject from the query string.
-async fn feed(
+async fn serve_feed(
     (app, address, request): FeedRequest,
     topic: impl FnOnce(&Index, &str) -> ApiResult<Topic> + Send + 'static,
-) -> Answer {
+) -> FeedResponse {
     blocking(move || {
         let page = page_number(&request.query)?;
         let topic = topic(&app.index, &request.query)?;
@@ -295,19 +307,15 @@ async fn feed(
             .with(&request.query)
             .with(found.total.to_be_bytes())
             .modified_at(state.searchable_since());
-        for Update { entry, file, .. } in &updates {
-            version = version.with(entry.record.as_bytes()).with(&entry.agency.profile.name);
-            if let Some(FileChange { name, at, is_new_edition, .. }) = file {
-                version = version.with(name).with(at.as_millis().to_be_bytes());
-                version = version.with([u8::from(*is_new_edition)]);
-            }
+        for update in &updates {
+            version = update.add_to_version(version);
         }
         let own_name = app.index.profile(&app.index.own())?.name;
         version = version.with(&own_name);
 
         let feed_page = FeedPage { app: &app, address: &address, request: &request, page };
         version
-            .answer(&request, ATOM, || feed_page.written(&topic, &own_name, found.total, &updates))
+            .answer(&request, ATOM, || feed_page.to_xml(&topic, &own_name, found.total, &updates))
     })
     .await
 }
@@ -321,46 +329,47 @@ struct FeedPage<'a> {
 }
 
 impl FeedPage<'_> {
-    fn written(
+    fn to_xml(
         &self,
         topic: &Topic,
-        own: &str,
+        own_name: &str,
         total: u64,
         updates: &[Update],
     ) -> ApiResult<Vec<u8>> {
         let mut links = vec![
-            Link::new("self", "application/atom+xml", self.address_of(self.page)),
+            Link::new("self", "application/atom+xml", self.page_url(self.page)),
             Link::new("alternate", "text/html", self.address.of(&topic.page)),
         ];
-        links.extend(self.paging(total));
+        links.extend(self.paging_links(total));
         let title = if topic.title.is_empty() {
-            format!("Dela – {own}")
+            format!("Dela – {own_name}")
         } else {
             format!("{} – Dela", topic.title)
         };
         let feed = Feed {
             id: feed_id(self.app, &topic.key),
             title,
-            author: own.to_owned(),
+            author: own_name.to_owned(),
             // An empty feed has never changed.
-            updated: updates.iter().map(Update::at).max().unwrap_or_default(),
+            updated: updates.iter().map(Update::changed_at).max().unwrap_or_default(),
             links,
-            entries: updates.iter().map(|update| self.item(update)).collect(),
+            entries: updates.iter().map(|update| self.feed_entry(update)).collect(),
         };
         feed.write().map_err(|error| ApiError::internal(&error))
     }
 
     /// Returns the URL of another page of the same feed.
-    fn address_of(&self, page: usize) -> String {
-        let kept = form_urlencoded::parse(self.request.query.as_bytes());
-        let kept: Vec<_> = kept.filter(|(name, _)| name != "page").collect();
+    fn page_url(&self, page: usize) -> String {
+        let other_parameters = form_urlencoded::parse(self.request.query.as_bytes());
+        let other_parameters: Vec<_> =
+            other_parameters.filter(|(name, _)| name != "page").collect();
         let number = page.to_string();
-        let pairs = kept.iter().map(|(name, value)| (&**name, &**value));
+        let pairs = other_parameters.iter().map(|(name, value)| (&**name, &**value));
         let pairs = pairs.chain((page > 1).then_some(("page", number.as_str())));
         self.address.of(&with_query(&self.request.path, pairs))
     }
 
-    fn paging(&self, total: u64) -> Vec<Link> {
+    fn paging_links(&self, total: u64) -> Vec<Link> {
         let last = usize::try_from(total).unwrap_or(usize::MAX).div_ceil(ENTRIES).max(1);
         let mut pages = vec![("first", 1), ("last", last)];
         if self.page > 1 {
@@ -369,15 +378,15 @@ impl FeedPage<'_> {
         if self.page < last {
             pages.push(("next", self.page + 1));
         }
-        let link = |(rel, page)| Link::new(rel, "application/atom+xml", self.address_of(page));
+        let link = |(rel, page)| Link::new(rel, "application/atom+xml", self.page_url(page));
         pages.into_iter().map(link).collect()
     }
 
-    fn item(&self, update: &Update) -> Item {
+    fn feed_entry(&self, update: &Update) -> Item {
         let entry = &update.entry;
         let resource = &entry.resource;
         let title = resource.title_in(ckan::LANGUAGES).unwrap_or(&resource.iri);
-        let written = resource.title.iter().find(|text| text.text == title);
+        let title_text = resource.title.iter().find(|text| text.text == title);
 
         let page = self.address.of(&entry_page(entry.kind, &entry.id));
         let turtle = self.address.of(&format!("/dataset/{}.ttl", entry.id));
@@ -398,12 +407,12 @@ impl FeedPage<'_> {
         Item {
             id: format!("urn:uuid:{}", ckan::uuid(entry.id.as_bytes())),
             title: title.to_owned(),
-            language: written.and_then(|text| text.language.clone()),
+            language: title_text.and_then(|text| text.language.clone()),
             author: owner.name.clone(),
             author_uri: homepage.and_then(followable).map(Cow::into_owned),
             published: issued.filter(|issued| *issued <= entry.signed_at),
-            updated: update.at(),
-            summary: update.summary(language(&self.request.query)),
+            updated: update.changed_at(),
+            summary: update.summary(requested_language(&self.request.query)),
             categories: ckan::tags_of(resource).into_iter().collect(),
             links,
         }
@@ -419,28 +428,30 @@ fn feed_id(app: &App, key: &str) -> String {
 }
 
 /// Returns the parameters that identify a search, without its sort order and page.
-fn pairs(request: &SearchRequest) -> Vec<(&'static str, &str)> {
+fn search_parameters(request: &SearchRequest) -> Vec<(&'static str, &str)> {
     let words = Some(("q", request.words.as_str())).filter(|(_, words)| !words.is_empty());
     let filters = request.filters.selected().map(|(filter, value)| (filter.name(), value));
     words.into_iter().chain(filters).collect()
 }
 
 /// Returns the title of a search: its words, then the agencies, then the other filters.
-fn title(index: &Index, request: &SearchRequest) -> ApiResult<String> {
+fn search_title(index: &Index, request: &SearchRequest) -> ApiResult<String> {
+    let agency_name =
+        |id: &str| -> ApiResult<String> { Ok(index.profile(&index.agency_named(id)?)?.name) };
+
     let mut parts = Vec::new();
     if !request.words.is_empty() {
         parts.push(request.words.clone());
     }
     for (filter, value) in request.filters.selected() {
-        parts.push(match filter {
+        let label = match filter {
             Filter::Term(Term::Agency) => match value.strip_prefix(dela_search::LISTED_BY) {
-                Some(lister) => {
-                    format!("listade av {}", index.profile(&index.agency_named(lister)?)?.name)
-                }
-                None => index.profile(&index.agency_named(value)?)?.name,
+                Some(lister) => format!("listade av {}", agency_name(lister)?),
+                None => agency_name(value)?,
             },
             other => other.label(value, Language::Swedish),
-        });
+        };
+        parts.push(label);
     }
     Ok(parts.join(", "))
 }

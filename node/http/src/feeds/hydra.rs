@@ -34,7 +34,7 @@ use crate::request::openapi::ProfileParameter;
 use crate::request::{Parameters, blocking_large, moment};
 use crate::response::conditional::{ConditionalRequest, Version};
 use crate::response::openapi::{NotModified, RdfCatalogue};
-use crate::url::query_of;
+use crate::url::page_query;
 
 /// The default number of entries on a page, as in CKAN.
 const LIMIT: usize = 100;
@@ -84,7 +84,7 @@ const PAGING_PREDICATES: [[&str; 2]; 4] = [
 )]
 pub(crate) async fn pages(
     app: App,
-    here: PublicAddress,
+    base_url: PublicAddress,
     request: ConditionalRequest,
     mut parameters: Parameters,
 ) -> ApiResult<Response> {
@@ -97,29 +97,32 @@ pub(crate) async fn pages(
 
     blocking_large(move || {
         app.index.demand_ready()?;
-        let gaps = app.index.gaps_among(&gaps::ids(page.request.search.filters.of(Term::Agency)));
+        let selected_agencies =
+            gaps::parse_agency_ids(page.request.search.filters.of(Term::Agency));
+        let gaps = app.index.gaps_among(&selected_agencies);
         // A harvester would take the datasets of catalogues that have not arrived for deleted.
         app.index.demand_first_sync(&gaps)?;
         let warning = app.index.gap_message(&gaps)?.map(|message| message.english);
 
         let mut version = Version::of("harvest")
-            .with(here.of(&request.path))
+            .with(base_url.of(&request.path))
             .with(&request.query)
             .with(format.name())
             .with_index_state(&app.index)?;
         if let Some(warning) = &warning {
+            // The warning can change without a change to the index, so only the entity tag is sent.
             version = version.with(warning).modified_at(None);
         }
 
         version.answer(&request, rdf::media_type(format), || {
             let mut listing = app.index.list(&page.request)?;
             for entry in &mut listing.entries {
-                add_files(&app.index, &here, &entry.agency, &mut entry.description)?;
+                add_files(&app.index, &base_url, &entry.agency, &mut entry.description)?;
             }
-            let mut document = page.document(&app, &here, &request, &listing)?;
+            let mut document = page.document(&app, &base_url, &request, &listing)?;
             if let Some(warning) = warning {
                 let comment = Object::in_language(warning, "en");
-                document.say(&here.of("/catalog"), RDFS_COMMENT, comment);
+                document.say(&base_url.of("/catalog"), RDFS_COMMENT, comment);
             }
             // Some clients merge pages, so each page needs its own labels for blank nodes.
             Ok(document.with_blanks_of(&request.query).write(format))
@@ -159,7 +162,7 @@ impl Page {
     fn document<'a>(
         &self,
         app: &App,
-        here: &PublicAddress,
+        base_url: &PublicAddress,
         request: &ConditionalRequest,
         listing: &'a Listing,
     ) -> ApiResult<Document<'a>> {
@@ -171,8 +174,8 @@ impl Page {
             document = document.identified_by_iri(entries);
         }
 
-        let catalogue_iri = here.of("/catalog");
-        describe_catalogue(&mut document, app, here, &catalogue_iri)?;
+        let catalogue_iri = base_url.of("/catalog");
+        describe_catalogue(&mut document, app, base_url, &catalogue_iri)?;
         for entry in entries {
             let predicate = match entry.kind {
                 DatasetKind::Dataset | DatasetKind::DatasetSeries => term::DCAT_DATASET,
@@ -185,46 +188,46 @@ impl Page {
             document.say(&catalogue_iri, predicate, Object::Iri(iri));
         }
 
-        self.paginate(&mut document, here, request, listing);
+        self.add_paging(&mut document, base_url, request, listing);
         Ok(document)
     }
 
     /// Adds the page's size and its links to the other pages.
-    fn paginate(
+    fn add_paging(
         &self,
         document: &mut Document<'_>,
-        here: &PublicAddress,
+        base_url: &PublicAddress,
         request: &ConditionalRequest,
         listing: &Listing,
     ) {
-        let query = if request.query.is_empty() { "" } else { "?" };
-        let page = here.of(&format!("{}{query}{}", request.path, request.query));
+        let separator = if request.query.is_empty() { "" } else { "?" };
+        let page_iri = base_url.of(&format!("{}{separator}{}", request.path, request.query));
         for class in ["PagedCollection", "PartialCollectionView"] {
-            document.say(&page, term::RDF_TYPE, Object::Iri(format!("{HYDRA}{class}")));
+            document.say(&page_iri, term::RDF_TYPE, Object::Iri(format!("{HYDRA}{class}")));
         }
 
         let limit = u64::try_from(self.request.search.limit).unwrap_or(u64::MAX);
-        let number =
+        let integer =
             |number: u64| Object::typed(number.to_string(), format!("{}integer", term::XSD));
-        document.say(&page, "http://www.w3.org/ns/hydra/core#totalItems", number(listing.total));
-        document.say(&page, "http://www.w3.org/ns/hydra/core#itemsPerPage", number(limit));
+        document.say(
+            &page_iri,
+            "http://www.w3.org/ns/hydra/core#totalItems",
+            integer(listing.total),
+        );
+        document.say(&page_iri, "http://www.w3.org/ns/hydra/core#itemsPerPage", integer(limit));
 
-        let address = |page: u64, after: Option<EntityId>| {
-            here.of(&format!("{}{}", request.path, query_of(&request.query, page, after)))
+        let page_url = |number: u64, after: Option<EntityId>| {
+            base_url.of(&format!("{}{}", request.path, page_query(&request.query, number, after)))
         };
-        let last = listing.total.div_ceil(limit).max(1);
-        // The first, previous, next and last pages, in the order of `PAGING_PREDICATES`.
-        let places = [
-            Some(address(1, None)),
-            (self.number > 1).then(|| address(self.number - 1, None)),
-            listing.next.map(|next| address(self.number.saturating_add(1), Some(next))),
-            Some(address(last, None)),
-        ];
+        let first = Some(page_url(1, None));
+        let previous = (self.number > 1).then(|| page_url(self.number - 1, None));
+        let next = listing.next.map(|cursor| page_url(self.number.saturating_add(1), Some(cursor)));
+        let last = Some(page_url(listing.total.div_ceil(limit).max(1), None));
 
-        for (predicates, place) in PAGING_PREDICATES.iter().zip(places) {
-            let Some(place) = place else { continue };
+        for (predicates, url) in PAGING_PREDICATES.iter().zip([first, previous, next, last]) {
+            let Some(url) = url else { continue };
             for predicate in predicates {
-                document.say(&page, predicate, Object::Iri(place.clone()));
+                document.say(&page_iri, predicate, Object::Iri(url.clone()));
             }
         }
     }
@@ -235,7 +238,7 @@ impl Page {
 fn describe_catalogue(
     document: &mut Document<'_>,
     app: &App,
-    here: &PublicAddress,
+    base_url: &PublicAddress,
     catalogue_iri: &str,
 ) -> ApiResult<()> {
     let own = app.index.own();
@@ -245,7 +248,7 @@ fn describe_catalogue(
 
     document.say(catalogue_iri, term::RDF_TYPE, iri(term::DCAT_CLASS_CATALOG));
     document.say(catalogue_iri, term::DCTERMS_PUBLISHER, iri(&publisher));
-    document.say(catalogue_iri, term::FOAF_HOMEPAGE, Object::Iri(here.of("/")));
+    document.say(catalogue_iri, term::FOAF_HOMEPAGE, Object::Iri(base_url.of("/")));
     for (language, title, text) in [
         ("sv", "Alla kataloger i Dela", "Det som alla myndigheter i nätverket erbjuder."),
         ("en", "All catalogues in Dela", "The data published by all agencies in the federation."),
@@ -265,7 +268,7 @@ fn describe_catalogue(
 pub(crate) fn fuzz(query: &str) {
     let Ok(mut parameters) = Parameters::read(query) else { return };
     if Page::read(&mut parameters).is_ok() {
-        let other = query_of(query, 2, Some(EntityId::from_bytes([1; 16])));
+        let other = page_query(query, 2, Some(EntityId::from_bytes([1; 16])));
         let other = other.trim_start_matches('?');
         // The link adds two parameters, which may exceed the limit.
         let Ok(mut parameters) = Parameters::read(other) else { return };
@@ -282,9 +285,9 @@ mod tests {
     fn the_link_to_another_page_keeps_the_other_parameters() {
         let after = EntityId::from_bytes([0xab; 16]);
         let id = after.to_string();
-        assert_eq!(query_of("", 1, None), "");
+        assert_eq!(page_query("", 1, None), "");
         assert_eq!(
-            query_of("page=2&q=luft+%26+vatten&after=00", 3, Some(after)),
+            page_query("page=2&q=luft+%26+vatten&after=00", 3, Some(after)),
             format!("?q=luft+%26+vatten&page=3&after={id}")
         );
     }

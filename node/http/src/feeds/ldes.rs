@@ -18,7 +18,7 @@ use dela_catalogue::rdf::namespace::{AS, LDES, TREE};
 use dela_catalogue::rdf::{self, Format};
 use dela_core::query::{Activity, Done, Index, Reach};
 use dela_protocol::dcat::term;
-use dela_protocol::description::{Node, Object, Triple};
+use dela_protocol::description::{Description, Node, Object, Triple};
 use dela_protocol::id::EntityId;
 use dela_protocol::time::Timestamp;
 
@@ -61,27 +61,27 @@ const SHAPE: &str = "https://semiceu.github.io/LDES-DCAT-AP-feeds/shape.ttl#Acti
 )]
 pub(crate) async fn root(
     app: App,
-    here: PublicAddress,
+    base_url: PublicAddress,
     request: ConditionalRequest,
     _: NoParameters,
 ) -> ApiResult<Response> {
-    answer(app, here, request, None).await
+    serve_node(app, base_url, request, None).await
 }
 
 /// Serves a node of the feed's tree, other than the root.
 pub(crate) async fn part(
     app: App,
     Segment(name): Segment,
-    here: PublicAddress,
+    base_url: PublicAddress,
     request: ConditionalRequest,
     _: NoParameters,
 ) -> ApiResult<Response> {
-    answer(app, here, request, Some(name)).await
+    serve_node(app, base_url, request, Some(name)).await
 }
 
-async fn answer(
+async fn serve_node(
     app: App,
-    here: PublicAddress,
+    base_url: PublicAddress,
     request: ConditionalRequest,
     name: Option<String>,
 ) -> ApiResult<Response> {
@@ -89,20 +89,20 @@ async fn answer(
     let format = format.unwrap_or(Format::TriG);
     blocking_large(move || {
         let reach = app.index.reach()?;
-        let part = match &name {
+        let node = match &name {
             None => FeedNode::Root,
-            Some(name) => FeedNode::named(name, &reach)?,
+            Some(name) => FeedNode::parse(name, &reach)?,
         };
         let state = app.index.now()?;
         let version = Version::of("feed")
-            .with(here.of(&request.path))
+            .with(base_url.of(&request.path))
             .with(format.name())
             .with(reach.origin.to_be_bytes())
             .with(reach.last.to_be_bytes())
             .modified_at(state.changed_at);
         version.answer(&request, media_type(format), || {
-            let mut feed = Feed::new(&here, reach, &part);
-            feed.write(&app.index, &part)?;
+            let mut feed = Feed::new(&base_url, reach, &node);
+            feed.write(&app.index, &node)?;
             Ok(feed.into_bytes(format))
         })
     })
@@ -124,7 +124,7 @@ enum FeedNode {
 
 impl FeedNode {
     /// Parses a node's name, which identifies the change log and a position in it.
-    fn named(name: &str, reach: &Reach) -> ApiResult<Self> {
+    fn parse(name: &str, reach: &Reach) -> ApiResult<Self> {
         let not_found = || {
             ApiError::new(
                 Kind::NotFound,
@@ -132,39 +132,42 @@ impl FeedNode {
                 "start at /feed and follow its relations",
             )
         };
+        let (log, position) = name.split_once('.').ok_or_else(not_found)?;
+        let node = Self::at_position(position).ok_or_else(not_found)?;
 
-        let (origin, part) = name.split_once('.').ok_or_else(not_found)?;
-        let number = |text: &str| text.parse::<u64>().map_err(|_| not_found());
-        let part = match part.split_at_checked(1).ok_or_else(not_found)? {
-            ("s", text) => Self::Range(number(text)?),
-            ("p", text) => Self::Page(number(text)?),
-            ("b", "") => Self::Before(None),
-            ("b", text) => Self::Before(Some(text.parse().map_err(|_| not_found())?)),
-            _ => return Err(not_found()),
-        };
-
-        let is_gone = match part {
-            Self::Root | Self::Before(_) => false,
-            Self::Range(_) | Self::Page(_) => {
-                let (first, last) = part.changes();
-                if first > reach.last.max(1) {
-                    return Err(not_found());
-                }
-                last < reach.first
+        let mut has_expired = false;
+        if let Self::Range(_) | Self::Page(_) = node {
+            let (first, last) = node.change_span();
+            // An empty log still has its first range and page.
+            let is_in_future = first > reach.last.max(1);
+            if is_in_future {
+                return Err(not_found());
             }
-        };
-        if origin != origin_of(reach) || is_gone {
+            has_expired = last < reach.first;
+        }
+        if log != log_name(reach) || has_expired {
             return Err(ApiError::new(
                 Kind::Gone,
                 format!("the changes in {} are no longer retained", shown(name)),
                 "start again at /feed, which has the latest version of every dataset",
             ));
         }
-        Ok(part)
+        Ok(node)
+    }
+
+    /// Parses the part of a name after the log's: a letter for the kind of node, and its position.
+    fn at_position(text: &str) -> Option<Self> {
+        match text.split_at_checked(1)? {
+            ("s", number) => Some(Self::Range(number.parse().ok()?)),
+            ("p", number) => Some(Self::Page(number.parse().ok()?)),
+            ("b", "") => Some(Self::Before(None)),
+            ("b", id) => Some(Self::Before(Some(id.parse().ok()?))),
+            _ => None,
+        }
     }
 
     /// Returns the numbers of the first and the last change that it covers.
-    const fn changes(self) -> (u64, u64) {
+    const fn change_span(self) -> (u64, u64) {
         let (number, changes) = match self {
             Self::Root | Self::Before(_) => return (1, u64::MAX),
             Self::Range(number) => (number, RANGE_CHANGES),
@@ -176,11 +179,11 @@ impl FeedNode {
 
     /// Returns whether no more changes will be added to it.
     fn is_full(self, reach: &Reach) -> bool {
-        self.changes().1 <= reach.last
+        self.change_span().1 <= reach.last
     }
 
     fn name(self, reach: &Reach) -> String {
-        let origin = origin_of(reach);
+        let origin = log_name(reach);
         match self {
             Self::Root => String::new(),
             Self::Range(number) => format!("/{origin}.s{number}"),
@@ -191,7 +194,7 @@ impl FeedNode {
     }
 }
 
-fn origin_of(reach: &Reach) -> String {
+fn log_name(reach: &Reach) -> String {
     format!("{:016x}", reach.origin)
 }
 
@@ -204,54 +207,57 @@ struct Feed {
     default_graph: Vec<Triple>,
     /// The named graph of each activity.
     named_graphs: Vec<(String, Vec<Triple>)>,
-    blanks: u32,
+    next_blank: u32,
 }
 
 impl Feed {
-    fn new(here: &PublicAddress, reach: Reach, part: &FeedNode) -> Self {
-        let root = here.of("/feed");
+    fn new(base_url: &PublicAddress, reach: Reach, node: &FeedNode) -> Self {
+        let root = base_url.of("/feed");
         let stream = format!("{root}#stream");
         // Blank nodes are numbered from a different offset on each page; see
         // `Document::with_blanks_of`.
-        let hash = blake3::hash(part.name(&reach).as_bytes());
-        let blanks = hash.as_bytes().first_chunk().map_or(0, |bytes| u32::from_be_bytes(*bytes));
-        Self { root, stream, reach, default_graph: Vec::new(), named_graphs: Vec::new(), blanks }
+        let hash = blake3::hash(node.name(&reach).as_bytes());
+        let next_blank =
+            hash.as_bytes().first_chunk().map_or(0, |bytes| u32::from_be_bytes(*bytes));
+        Self {
+            root,
+            stream,
+            reach,
+            default_graph: Vec::new(),
+            named_graphs: Vec::new(),
+            next_blank,
+        }
     }
 
     /// Adds the feed's description, and the node's relations or activities.
-    fn write(&mut self, index: &Index, part: &FeedNode) -> ApiResult<()> {
+    fn write(&mut self, index: &Index, node: &FeedNode) -> ApiResult<()> {
         self.describe_stream();
-        let page = self.address(*part);
-        match *part {
+        let page = self.node_url(*node);
+        match *node {
             FeedNode::Root => {
-                // Changes are numbered from 1, and ranges from 0.
-                let range = |change: u64| change.saturating_sub(1) / RANGE_CHANGES;
                 // The log no longer begins at change 1, so older entries get pages of their own.
                 if self.reach.first > 1 {
                     let end = index.change_at(self.reach.first)?;
-                    self.relation(&page, FeedNode::Before(None), None, end);
+                    self.add_relations(&page, FeedNode::Before(None), None, end);
                 }
-                self.branches(index, &page, range, FeedNode::Range, (1, u64::MAX))?;
+                self.link_children(index, *node, RANGE_CHANGES, FeedNode::Range)?;
             }
-            FeedNode::Range(_) => {
-                let number = |change: u64| change.saturating_sub(1) / PAGE_CHANGES;
-                self.branches(index, &page, number, FeedNode::Page, part.changes())?;
-            }
+            FeedNode::Range(_) => self.link_children(index, *node, PAGE_CHANGES, FeedNode::Page)?,
             FeedNode::Page(_) => {
-                let (first, last) = part.changes();
+                let (first, last) = node.change_span();
                 for activity in index.activities(first, last)? {
-                    self.activity(activity);
+                    self.add_activity(activity);
                 }
             }
             FeedNode::Before(after) => {
                 let limit = usize::try_from(PAGE_CHANGES).unwrap_or(usize::MAX);
                 let (activities, next) = index.before_the_log(after, limit)?;
                 for activity in activities {
-                    self.activity(activity);
+                    self.add_activity(activity);
                 }
                 if next.is_some() {
                     let end = index.change_at(self.reach.first)?;
-                    self.relation(&page, FeedNode::Before(next), None, end);
+                    self.add_relations(&page, FeedNode::Before(next), None, end);
                 }
             }
         }
@@ -271,7 +277,7 @@ impl Feed {
         self.add(&stream, &format!("{LDES}timestampPath"), iri(AS, "published"));
         self.add(&stream, &format!("{LDES}versionOfPath"), iri(AS, "object"));
 
-        let policy = self.blank();
+        let policy = self.new_blank_node();
         self.add(&root, term::RDF_TYPE, iri(TREE, "Node"));
         self.add(&root, &format!("{LDES}retentionPolicy"), Object::Blank(policy));
         self.add_about_blank(policy, term::RDF_TYPE, iri(LDES, "LatestVersionSubset"));
@@ -280,59 +286,63 @@ impl Feed {
     }
 
     /// Adds a relation to each child node that covers retained changes.
-    fn branches(
+    fn link_children(
         &mut self,
         index: &Index,
-        page: &str,
-        number: impl Fn(u64) -> u64,
-        branch: impl Fn(u64) -> FeedNode,
-        (first, last): (u64, u64),
+        parent: FeedNode,
+        changes_per_child: u64,
+        child_at: fn(u64) -> FeedNode,
     ) -> ApiResult<()> {
-        let first = first.max(self.reach.first);
-        let last = last.min(self.reach.last);
-        if first > last {
+        let (first, last) = parent.change_span();
+        let first_retained = first.max(self.reach.first);
+        let last_retained = last.min(self.reach.last);
+        if first_retained > last_retained {
             return Ok(());
         }
-        for branch in (number(first)..=number(last)).map(branch) {
-            let (begin, end) = branch.changes();
-            let from = index.change_at(begin)?;
-            let until = if branch.is_full(&self.reach) { index.change_at(end)? } else { None };
-            self.relation(page, branch, from, until);
+
+        // Changes are numbered from 1, and children from 0.
+        let child_number = |change: u64| change.saturating_sub(1) / changes_per_child;
+        let parent_url = self.node_url(parent);
+        for child in (child_number(first_retained)..=child_number(last_retained)).map(child_at) {
+            let (first, last) = child.change_span();
+            let from = index.change_at(first)?;
+            let until = if child.is_full(&self.reach) { index.change_at(last)? } else { None };
+            self.add_relations(&parent_url, child, from, until);
         }
         Ok(())
     }
 
     /// Adds the relations from a page to a node whose activities lie between two times, inclusive.
-    fn relation(
+    fn add_relations(
         &mut self,
         page: &str,
-        part: FeedNode,
+        node: FeedNode,
         from: Option<Timestamp>,
         until: Option<Timestamp>,
     ) {
-        let node = self.address(part);
+        let node_url = self.node_url(node);
         // Times are in milliseconds, so adding one gives the exclusive bound.
         let until = until.map(|until| Timestamp::from_millis(until.as_millis().saturating_add(1)));
         let bounds = [("GreaterThanOrEqualToRelation", from), ("LessThanRelation", until)];
         for (class, value) in bounds {
             let Some(value) = value else { continue };
-            let relation = self.blank();
+            let relation = self.new_blank_node();
             self.add(page, &format!("{TREE}relation"), Object::Blank(relation));
             self.add_about_blank(relation, term::RDF_TYPE, Object::Iri(format!("{TREE}{class}")));
-            self.add_about_blank(relation, &format!("{TREE}node"), Object::Iri(node.clone()));
+            self.add_about_blank(relation, &format!("{TREE}node"), Object::Iri(node_url.clone()));
             self.add_about_blank(
                 relation,
                 &format!("{TREE}path"),
                 Object::Iri(format!("{AS}published")),
             );
-            self.add_about_blank(relation, &format!("{TREE}value"), moment(value));
+            self.add_about_blank(relation, &format!("{TREE}value"), date_time_literal(value));
         }
     }
 
     /// Adds an activity.
-    fn activity(&mut self, activity: Activity) {
+    fn add_activity(&mut self, activity: Activity) {
         let Activity { number, at, entity, iri, done } = activity;
-        let origin = origin_of(&self.reach);
+        let origin = log_name(&self.reach);
         let name = match number {
             Some(number) => format!("{}#{origin}-{number}", self.root),
             None => format!("{}#{origin}-{entity}", self.root),
@@ -347,29 +357,36 @@ impl Feed {
         self.add(&stream, &format!("{TREE}member"), Object::Iri(name.clone()));
         self.add(&name, term::RDF_TYPE, Object::Iri(format!("{AS}{class}")));
         self.add(&name, &format!("{AS}object"), Object::Iri(iri.clone()));
-        self.add(&name, &format!("{AS}published"), moment(at));
+        self.add(&name, &format!("{AS}published"), date_time_literal(at));
 
-        let Some(description) = description else { return };
-        let mut document = Document::of([&description]);
-        let entity = Node::Iri(iri.clone());
+        if let Some(description) = description {
+            self.add_named_graph(name, &iri, &description);
+        }
+    }
+
+    /// Adds the description of the entity `iri` as the graph of an activity.
+    fn add_named_graph(&mut self, graph_name: String, iri: &str, description: &Description) {
+        let mut document = Document::of([description]);
+        let entity = Node::Iri(iri.to_owned());
         let types = description.objects(&entity, term::RDF_TYPE);
         if types.iter().any(|class| class.text() == Some(term::DCAT_DATASET_SERIES)) {
             // In DCAT 3 a series is a dataset, but validators of the feed need not infer that.
             let class = Object::Iri(term::DCAT_CLASS_DATASET.to_owned());
-            document.say(&iri, term::RDF_TYPE, class);
+            document.say(iri, term::RDF_TYPE, class);
         }
 
-        let (mut triples, blanks) = document.in_profile(Profile::DcatAp).into_parts();
+        // The graph's blank nodes are renumbered, so that they differ from all others on the page.
+        let (mut triples, blank_count) = document.in_profile(Profile::DcatAp).into_parts();
         for (subject, _, object) in &mut triples {
             if let Node::Blank(number) = subject {
-                *number = number.wrapping_add(self.blanks);
+                *number = number.wrapping_add(self.next_blank);
             }
             if let Object::Blank(number) = object {
-                *number = number.wrapping_add(self.blanks);
+                *number = number.wrapping_add(self.next_blank);
             }
         }
-        self.blanks = self.blanks.wrapping_add(blanks);
-        self.named_graphs.push((name, triples));
+        self.next_blank = self.next_blank.wrapping_add(blank_count);
+        self.named_graphs.push((graph_name, triples));
     }
 
     fn into_bytes(mut self, format: Format) -> Vec<u8> {
@@ -381,13 +398,13 @@ impl Feed {
         rdf::write_graphs(default_graph.chain(named_graphs), format)
     }
 
-    fn address(&self, part: FeedNode) -> String {
-        format!("{}{}", self.root, part.name(&self.reach))
+    fn node_url(&self, node: FeedNode) -> String {
+        format!("{}{}", self.root, node.name(&self.reach))
     }
 
-    fn blank(&mut self) -> u32 {
-        let number = self.blanks;
-        self.blanks = number.wrapping_add(1);
+    fn new_blank_node(&mut self) -> u32 {
+        let number = self.next_blank;
+        self.next_blank = number.wrapping_add(1);
         number
     }
 
@@ -400,7 +417,7 @@ impl Feed {
     }
 }
 
-fn moment(at: Timestamp) -> Object {
+fn date_time_literal(at: Timestamp) -> Object {
     Object::typed(at.to_string(), format!("{}dateTime", term::XSD))
 }
 
@@ -408,10 +425,10 @@ fn moment(at: Timestamp) -> Object {
 #[cfg(feature = "fuzz")]
 pub(crate) fn fuzz(name: &str) {
     let reach = Reach { origin: 0xab, first: 20_050, last: 1_000_000 };
-    for name in [name.to_owned(), format!("{}.{name}", origin_of(&reach))] {
-        if let Ok(part) = FeedNode::named(&name, &reach) {
-            let again = part.name(&reach);
-            assert_eq!(FeedNode::named(again.trim_start_matches('/'), &reach).ok(), Some(part));
+    for name in [name.to_owned(), format!("{}.{name}", log_name(&reach))] {
+        if let Ok(node) = FeedNode::parse(&name, &reach) {
+            let again = node.name(&reach);
+            assert_eq!(FeedNode::parse(again.trim_start_matches('/'), &reach).ok(), Some(node));
         }
     }
 }
@@ -424,9 +441,9 @@ mod tests {
         Reach { origin: 0xab, first, last }
     }
 
-    fn find_node(part: &str, reach: &Reach) -> Result<FeedNode, u16> {
-        let name = format!("{}.{part}", origin_of(reach));
-        FeedNode::named(&name, reach).map_err(|refusal| refusal.problem.status)
+    fn find_node(node: &str, reach: &Reach) -> Result<FeedNode, u16> {
+        let name = format!("{}.{node}", log_name(reach));
+        FeedNode::parse(&name, reach).map_err(|refusal| refusal.problem.status)
     }
 
     #[test]
@@ -442,7 +459,7 @@ mod tests {
             FeedNode::Before(Some(id)),
         ] {
             let name = node.name(&log);
-            assert_eq!(FeedNode::named(name.trim_start_matches('/'), &log).unwrap(), node);
+            assert_eq!(FeedNode::parse(name.trim_start_matches('/'), &log).unwrap(), node);
         }
     }
 
@@ -468,14 +485,14 @@ mod tests {
     #[test]
     fn nodes_of_another_log_are_gone() {
         let log = Reach { origin: 0xab, first: 20_050, last: 25_000 };
-        let error = FeedNode::named("00000000000000cd.p1", &log).unwrap_err();
+        let error = FeedNode::parse("00000000000000cd.p1", &log).unwrap_err();
         assert_eq!(error.problem.status, 410);
     }
 
     #[test]
     fn a_page_is_full_when_its_last_change_has_happened() {
-        assert_eq!(FeedNode::Page(0).changes(), (1, 100));
-        assert_eq!(FeedNode::Range(1).changes(), (10_001, 20_000));
+        assert_eq!(FeedNode::Page(0).change_span(), (1, 100));
+        assert_eq!(FeedNode::Range(1).change_span(), (10_001, 20_000));
         assert!(!FeedNode::Page(0).is_full(&log_with_changes(1, 99)));
         assert!(FeedNode::Page(0).is_full(&log_with_changes(1, 100)));
         assert!(!FeedNode::Root.is_full(&log_with_changes(1, u64::MAX - 1)));

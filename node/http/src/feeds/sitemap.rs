@@ -25,11 +25,11 @@ const NAMESPACE: &str = "http://www.sitemaps.org/schemas/sitemap/0.9";
 
 /// Serves `robots.txt`, which excludes the API and the endless number of search pages.
 pub(crate) async fn robots(
-    here: PublicAddress,
+    base_url: PublicAddress,
     request: ConditionalRequest,
     _: NoParameters,
 ) -> ApiResult<Response> {
-    let sitemap = here.of("/sitemap.xml");
+    let sitemap = base_url.of("/sitemap.xml");
     // Searches used to be served at `/?…`. The start page is still allowed with a language
     // parameter.
     let text = format!(
@@ -43,18 +43,23 @@ pub(crate) async fn robots(
 /// Serves the sitemap index.
 pub(crate) async fn index(
     app: App,
-    here: PublicAddress,
+    base_url: PublicAddress,
     request: ConditionalRequest,
     _: NoParameters,
 ) -> ApiResult<Response> {
     blocking(move || {
-        let version = version_of(&app, &here, &request)?;
+        let version = version_of(&app, &base_url, &request)?;
         version.answer(&request, XML, || {
-            let (total, _) = app.index.signed_at(0, 0)?;
+            let total = page_count(&app)?;
             let parts = usize::try_from(total).unwrap_or(usize::MAX).div_ceil(PART_PAGES).max(1);
-            let mut text = begin("sitemapindex");
+            let mut text = opening_xml("sitemapindex");
             for part in 0..parts {
-                entry(&mut text, "sitemap", &here.of(&format!("/sitemap/{part}.xml")), None);
+                push_entry(
+                    &mut text,
+                    "sitemap",
+                    &base_url.of(&format!("/sitemap/{part}.xml")),
+                    None,
+                );
             }
             text.push_str("</sitemapindex>\n");
             Ok(text.into_bytes())
@@ -67,7 +72,7 @@ pub(crate) async fn index(
 pub(crate) async fn part(
     app: App,
     Segment(name): Segment,
-    here: PublicAddress,
+    base_url: PublicAddress,
     request: ConditionalRequest,
     _: NoParameters,
 ) -> ApiResult<Response> {
@@ -76,28 +81,33 @@ pub(crate) async fn part(
     let number = number.ok_or_else(not_found)?;
 
     blocking(move || {
-        let version = version_of(&app, &here, &request)?;
+        let version = version_of(&app, &base_url, &request)?;
         let skip = number.saturating_mul(PART_PAGES);
-        // An empty range fetches only the total.
-        let (total, _) = app.index.signed_at(0, 0)?;
-        if number > 0 && usize::try_from(total).is_ok_and(|total| total <= skip) {
+        let is_past_end = usize::try_from(page_count(&app)?).is_ok_and(|total| total <= skip);
+        // The first part always exists, because it also has the site's own pages.
+        if number > 0 && is_past_end {
             return Err(not_found());
         }
 
         version.answer(&request, XML, || {
             let (_, pages) = app.index.changed_at(skip, PART_PAGES)?;
-            let mut text = begin("urlset");
+            let mut text = opening_xml("urlset");
             if number == 0 {
                 for path in ["/", "/agencies", "/notes", "/about", "/specifications"] {
-                    entry(&mut text, "url", &here.of(path), None);
+                    push_entry(&mut text, "url", &base_url.of(path), None);
                 }
                 for specification in app.index.specifications()?.iter().take(PART_PAGES) {
-                    let url = here.of(&format!("/specification/{}", specification.id));
-                    entry(&mut text, "url", &url, None);
+                    let url = base_url.of(&format!("/specification/{}", specification.id));
+                    push_entry(&mut text, "url", &url, None);
                 }
             }
-            for (id, kind, at) in pages {
-                entry(&mut text, "url", &here.of(&entry_page(kind, &id)), Some(at));
+            for (id, kind, changed_at) in pages {
+                push_entry(
+                    &mut text,
+                    "url",
+                    &base_url.of(&entry_page(kind, &id)),
+                    Some(changed_at),
+                );
             }
             text.push_str("</urlset>\n");
             Ok(text.into_bytes())
@@ -106,16 +116,27 @@ pub(crate) async fn part(
     .await
 }
 
-fn version_of(app: &App, here: &PublicAddress, request: &ConditionalRequest) -> ApiResult<Version> {
-    app.index.demand_ready()?;
-    Version::of("sitemap").with(here.of(&request.path)).with_index_state(&app.index)
+/// Returns the number of entries that have a page.
+fn page_count(app: &App) -> ApiResult<u64> {
+    // An empty range fetches only the total.
+    let (total, _) = app.index.signed_at(0, 0)?;
+    Ok(total)
 }
 
-fn begin(element: &str) -> String {
+fn version_of(
+    app: &App,
+    base_url: &PublicAddress,
+    request: &ConditionalRequest,
+) -> ApiResult<Version> {
+    app.index.demand_ready()?;
+    Version::of("sitemap").with(base_url.of(&request.path)).with_index_state(&app.index)
+}
+
+fn opening_xml(element: &str) -> String {
     format!("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<{element} xmlns=\"{NAMESPACE}\">\n")
 }
 
-fn entry(text: &mut String, element: &str, address: &str, at: Option<Timestamp>) {
+fn push_entry(text: &mut String, element: &str, address: &str, at: Option<Timestamp>) {
     let address = address.replace('&', "&amp;").replace('<', "&lt;");
     let at = at.map_or_default(|at| format!("<lastmod>{at}</lastmod>"));
     writeln!(text, "<{element}><loc>{address}</loc>{at}</{element}>")

@@ -36,8 +36,11 @@ pub(super) fn index_schema(description: &str) -> Value {
 }
 
 /// Validates the arguments of a call, and converts them to the tool's own type.
-pub(super) fn parse<T: DeserializeOwned>(tool: &Tool, given: JsonObject) -> Result<T, ToolError> {
-    let valid = conform_object(given, &tool.schema_as_json_value(), "")?;
+pub(super) fn parse<T: DeserializeOwned>(
+    tool: &Tool,
+    arguments: JsonObject,
+) -> Result<T, ToolError> {
+    let valid = conform_object(arguments, &tool.schema_as_json_value(), "")?;
     serde_json::from_value(valid).map_err(|error| ApiError::internal(&error).into())
 }
 
@@ -49,11 +52,12 @@ fn conform(value: Value, schema: &Value, path: &str) -> Result<Value, ToolError>
         ToolError::invalid(format!("{path} must be {expected}"), hint)
     };
     match (schema["type"].as_str().unwrap_or_default(), value) {
-        ("object", Value::Object(given)) => conform_object(given, schema, path),
+        ("object", Value::Object(arguments)) => conform_object(arguments, schema, path),
         // A bare name stands for an object whose only required field is `column`.
         ("object", name @ Value::String(_)) if schema["required"] == json!(["column"]) => {
             conform(json!({ "column": name }), schema, path)
         }
+        // A list of one object stands for that object, and below, a single item for a list.
         ("object", Value::Array(mut items)) if items.len() == 1 => {
             conform(items.swap_remove(0), schema, path)
         }
@@ -65,7 +69,7 @@ fn conform(value: Value, schema: &Value, path: &str) -> Result<Value, ToolError>
             }
             let items = items.into_iter().enumerate();
             items
-                .map(|(at, item)| conform(item, &schema["items"], &format!("{path}[{at}]")))
+                .map(|(index, item)| conform(item, &schema["items"], &format!("{path}[{index}]")))
                 .collect()
         }
         ("array", item) => conform(Value::Array(vec![item]), schema, path),
@@ -82,8 +86,7 @@ fn conform(value: Value, schema: &Value, path: &str) -> Result<Value, ToolError>
         ("integer", value) => {
             let min = schema["minimum"].as_u64().unwrap_or_default();
             let max = schema["maximum"].as_u64().unwrap_or_else(|| u32::MAX.into());
-            let number = value.as_u64().or_else(|| value.as_str()?.parse().ok());
-            match number {
+            match value.as_u64().or_else(|| value.as_str()?.parse().ok()) {
                 Some(number) if (min..=max).contains(&number) => Ok(Value::from(number)),
                 _ => Err(invalid(&format!("an integer from {min} to {max}"))),
             }
@@ -97,7 +100,11 @@ fn conform(value: Value, schema: &Value, path: &str) -> Result<Value, ToolError>
     }
 }
 
-fn conform_object(mut given: JsonObject, schema: &Value, path: &str) -> Result<Value, ToolError> {
+fn conform_object(
+    mut arguments: JsonObject,
+    schema: &Value,
+    path: &str,
+) -> Result<Value, ToolError> {
     let path_of = |name: &str| match path {
         "" => shown(name),
         _ => format!("{path}.{}", shown(name)),
@@ -105,15 +112,15 @@ fn conform_object(mut given: JsonObject, schema: &Value, path: &str) -> Result<V
 
     let properties = &schema["properties"];
     // A list that is given as `value` is accepted as `values`.
-    if properties.get("values").is_some()
-        && given.get("values").is_none_or(Value::is_null)
-        && let Some(list) = given.get_mut("value").filter(|value| value.is_array()).map(Value::take)
-    {
-        given.insert("values".to_owned(), list);
+    let lacks_values =
+        properties.get("values").is_some() && arguments.get("values").is_none_or(Value::is_null);
+    if lacks_values && let Some(value @ Value::Array(_)) = arguments.get_mut("value") {
+        let list = value.take();
+        arguments.insert("values".to_owned(), list);
     }
 
     let mut valid = JsonObject::new();
-    for (name, value) in given {
+    for (name, value) in arguments {
         let Some(property) = properties.get(&name) else {
             let known = properties.as_object().into_iter().flat_map(JsonObject::keys);
             let known: Vec<&str> = known.map(String::as_str).collect();
@@ -139,7 +146,7 @@ fn conform_object(mut given: JsonObject, schema: &Value, path: &str) -> Result<V
 mod tests {
     use super::*;
 
-    fn conform_to_example_schema(given: Value) -> Result<Value, String> {
+    fn conform_to_example_schema(arguments: Value) -> Result<Value, String> {
         let order = json!({
             "column": { "type": "string" },
             "way": { "type": "string", "enum": ["asc", "desc"] },
@@ -150,7 +157,7 @@ mod tests {
             "all": { "type": "boolean" },
             "sort": { "type": "array", "maxItems": 2, "items": object_schema(&["column"], order) },
         });
-        conform(given, &object_schema(&["id"], properties), "").map_err(|error| {
+        conform(arguments, &object_schema(&["id"], properties), "").map_err(|error| {
             let result = error.into_result().structured_content.unwrap();
             result["error"].as_str().unwrap().to_owned()
         })
@@ -172,7 +179,7 @@ mod tests {
 
     #[test]
     fn an_invalid_argument_is_named_by_its_path() {
-        for (given, error) in [
+        for (arguments, error) in [
             (json!({}), "id is missing"),
             (json!({ "dataset": "a" }), "dataset is not an argument"),
             (json!({ "id": ["a"] }), "id must be a string"),
@@ -187,7 +194,7 @@ mod tests {
             (json!({ "id": "a", "sort": ["a", { "by": "b" }] }), "sort[1].by is not an argument"),
             (json!({ "id": "a", "sort": { "way": "up" } }), "sort[0].way must be one of asc, desc"),
         ] {
-            assert_eq!(conform_to_example_schema(given), Err(error.to_owned()));
+            assert_eq!(conform_to_example_schema(arguments), Err(error.to_owned()));
         }
     }
 }

@@ -8,10 +8,10 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::arguments::string_schema;
-use super::reply::{LIST_BYTES_MAX, Reply, ToolError, fit};
+use super::reply::{LIST_BYTES_MAX, Reply, ToolError, take_within_bytes};
 use super::rows::{self, TableQuery};
 use super::server::{Server, read_only_tool};
-use super::source::merge;
+use super::source::merge_objects;
 use super::{specification, table};
 use crate::request::table::{TableRequest, VERSION};
 use crate::tables::combined_path;
@@ -59,7 +59,7 @@ pub(super) struct Arguments {
 }
 
 pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, ToolError> {
-    let mut rest = arguments.query.parameters()?;
+    let mut parameters = arguments.query.parameters()?;
     let comparison = [
         (COMPARED_AS, arguments.compared_as),
         (MEASURE, arguments.measure),
@@ -67,43 +67,44 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     ];
     for (name, value) in comparison {
         if let Some(value) = value {
-            rest.push((name.to_owned(), value));
+            parameters.push((name.to_owned(), value));
         }
     }
 
-    let found = specification::find(server, &arguments.specification).await?;
+    let combined = specification::find(server, &arguments.specification).await?;
     let link = |path: &str| {
-        server.here.of(&url::with_query(path, rest.iter().map(|(name, value)| (&**name, &**value))))
+        server
+            .base_url
+            .of(&url::with_query(path, parameters.iter().map(|(name, value)| (&**name, &**value))))
     };
     let urls = json!({
-        "page_url": link(&format!("/specification/{}/compare", found.specification.id)),
-        "api_url": link(&combined_path(&found, "comparison")),
+        "page_url": link(&format!("/specification/{}/compare", combined.specification.id)),
+        "api_url": link(&combined_path(&combined, "comparison")),
     });
 
     if let Some(version) = arguments.version {
-        rest.push((VERSION.to_owned(), version));
+        parameters.push((VERSION.to_owned(), version));
     }
-    let question = TableRequest { rest, ..TableRequest::default() };
-    let result = server.app.compare_publishers(Arc::clone(&found), question).await?;
+    let table_request = TableRequest { rest: parameters, ..TableRequest::default() };
+    let compared = server.app.compare_publishers(Arc::clone(&combined), table_request).await?;
 
-    let total = result.figures.len();
-    let figures = fit(
-        result.figures.iter().skip(arguments.query.offset).map(|figure| json!(figure)),
-        LIST_BYTES_MAX,
-    );
-    let end = arguments.query.offset.saturating_add(figures.len());
+    let total = compared.figures.len();
+    let offset = arguments.query.offset;
+    let remaining_figures = compared.figures.iter().skip(offset).map(|figure| json!(figure));
+    let figures = take_within_bytes(remaining_figures, LIST_BYTES_MAX);
+    let end = offset.saturating_add(figures.len());
 
     let data = json!({
-        "measure": result.measure,
+        "measure": compared.measure,
         "figures": figures,
-        "earlier_days": result.earlier_days,
-        "population": result.population,
-        "basis": rows::basis_of(result.basis),
-        "warnings": table::warnings(&result.warnings),
-        "source": merge(specification::source(server, &found), urls),
+        "earlier_days": compared.earlier_days,
+        "population": compared.population,
+        "basis": rows::basis_of(compared.basis),
+        "warnings": table::warnings(&compared.warnings),
+        "source": merge_objects(specification::source(server, &combined), urls),
     });
     let reply = Reply::new(total, data)
-        .note_if(!result.warnings.is_empty(), rows::NOTE_WARNINGS)
-        .with_next((end < total).then(|| json!({ "offset": end, "version": found.version })));
-    Ok(specification::annotate(reply, &found))
+        .note_if(!compared.warnings.is_empty(), rows::NOTE_WARNINGS)
+        .with_next((end < total).then(|| json!({ "offset": end, "version": combined.version })));
+    Ok(specification::annotate(reply, &combined))
 }

@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 use super::arguments::{index_schema, object_schema};
 use super::reply::{Reply, ToolError, excerpt};
 use super::server::{Server, read_only_tool};
-use super::source::{self, merge};
+use super::source::{self, merge_objects};
 use super::table::{self, Location};
 use crate::error::ApiResult;
 use crate::request::{blocking, blocking_query, with_timeout};
@@ -50,7 +50,7 @@ pub(super) fn tool() -> Tool {
             "For a very wide table: the number of columns to skip, from next.",
         ),
     });
-    let schema = object_schema(&["dataset"], merge(Location::properties(), more));
+    let schema = object_schema(&["dataset"], merge_objects(Location::properties(), more));
     read_only_tool(NAME, "Describe a dataset", description, schema)
 }
 
@@ -66,40 +66,65 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     let Arguments { location, column_offset } = arguments;
     let view = location.view(&server.app).await?;
     let has_table = view.files.iter().any(DataFile::has_table);
+    let files = view.files.iter().map(|file| describe_file(server, &view, file));
     let mut data = json!({
         "dataset": metadata(&view),
-        "files": excerpt(view.files.iter().map(|shared| file(server, &view, shared)), FILES_BYTES_MAX),
-        "source": source::of_dataset(&server.here, &view.summary),
+        "files": excerpt(files, FILES_BYTES_MAX),
+        "source": source::of_dataset(&server.base_url, &view.summary),
     });
 
-    let mut described = None;
-    let mut parts = Vec::new();
+    let mut described_table = None;
+    let mut multi_file_parts = Vec::new();
     if has_table || location.names_a_table() {
         let selection = location.find(&server.app, &view).await?;
         let table = describe_table(server, &selection, location.index(), column_offset).await?;
-        let tables = server.app.tables.clone();
-        let selected = selection.clone();
-        let cited = blocking(move || tables.cite(&selected)).await?;
-        let cited = cited.map(|cited| location.with_index(cited.parameters().into()));
-        let facts = source::of_table(&server.here, &view, &selection.target, cited.as_deref());
-        data["source"] = merge(facts, source::of_address(&server.here, &selection));
+        data["source"] = table_source(server, &view, &location, &selection).await?;
         data["table"] = table.facts.clone();
-        described = Some(table);
+        described_table = Some(table);
 
         match selection.target {
             Target::File(shared, _) => {
-                if let Some(more) = more_tables(server, *shared).await? {
-                    data["more_tables"] = more;
+                if let Some(tables) = tables_without_outline(server, *shared).await? {
+                    data["more_tables"] = tables;
                 }
             }
-            Target::MultiFile(table) => parts = table.files,
+            Target::MultiFile(table) => multi_file_parts = table.files,
         }
     }
 
-    let others = view.files.iter().filter(|file| !parts.contains(&file.name));
-    let tables = others.filter_map(DataFile::newest).flat_map(|edition| &edition.tables);
+    let reply = reply_with_notes(&view, data, &multi_file_parts);
+    Ok(match described_table {
+        Some(table) => table.annotate(reply),
+        None => reply,
+    })
+}
+
+/// Returns the facts for citing a selected table, and its lasting address.
+async fn table_source(
+    server: &Server,
+    view: &DatasetView,
+    location: &Location,
+    selection: &Selection,
+) -> ApiResult<Value> {
+    let tables = server.app.tables.clone();
+    let selected = selection.clone();
+    let citation = blocking(move || tables.cite(&selected)).await?;
+    let parameters = citation.map(|citation| location.with_index(citation.parameters().into()));
+
+    let facts = source::of_table(&server.base_url, view, &selection.target, parameters.as_deref());
+    Ok(merge_objects(facts, source::of_address(&server.base_url, selection)))
+}
+
+/// Creates the result. `multi_file_parts` are the files of the described table, if it has several.
+fn reply_with_notes(view: &DatasetView, data: Value, multi_file_parts: &[String]) -> Reply {
+    let has_table = view.files.iter().any(DataFile::has_table);
     let is_part = data["source"]["part_of"].is_object();
-    let reply = Reply::new(view.files.len(), data)
+    let is_multi_file = !multi_file_parts.is_empty();
+    let other_files = view.files.iter().filter(|file| !multi_file_parts.contains(&file.name));
+    let other_tables = other_files.filter_map(DataFile::newest).flat_map(|edition| &edition.tables);
+    let table_count = other_tables.count() + usize::from(is_multi_file);
+
+    Reply::new(view.files.len(), data)
         .note_if(is_part, source::NOTE_PART)
         .note_if(view.summary.licences.is_empty(), source::NOTE_NO_LICENCE)
         .note_if(view.summary.licences.len() > 1, source::NOTE_LICENCES)
@@ -109,31 +134,30 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
              from distributions.",
         )
         .note_if(
-            !parts.is_empty(),
+            is_multi_file,
             "The table has the rows of several files, and source_file names each row's file. Omit \
              file in query_rows, or use source.file, to query them all.",
         )
         .note_if(
-            tables.count() + usize::from(!parts.is_empty()) > 1,
+            table_count > 1,
             "The dataset has several tables, and only one is described. Choose another with file \
              and table.",
-        );
-    Ok(match described {
-        Some(table) => table.annotate(reply),
-        None => reply,
-    })
+        )
 }
 
 /// Lists the tables of a file that have no outline, if it has any.
-async fn more_tables(server: &Server, shared: SharedEdition) -> ApiResult<Option<Value>> {
+async fn tables_without_outline(
+    server: &Server,
+    shared: SharedEdition,
+) -> ApiResult<Option<Value>> {
     let service = server.app.tables.clone();
     blocking(move || -> ApiResult<_> {
         let schema = service.schema(&shared)?;
         let tables = table_list(&shared.edition, schema.as_ref()).into_iter().enumerate();
         let without_outline = tables.skip(shared.edition.tables.len());
-        let more =
+        let listed =
             without_outline.map(|(index, (title, _))| json!({ "table": index, "title": title }));
-        Ok((more.len() > 0).then(|| excerpt(more, SECTION_BYTES_MAX)))
+        Ok((listed.len() > 0).then(|| excerpt(listed, SECTION_BYTES_MAX)))
     })
     .await
 }
@@ -147,6 +171,7 @@ async fn describe_table(
 ) -> ApiResult<table::Description> {
     match with_timeout(TABLE_WAIT, Box::pin(server.app.open(selection.clone()))).await {
         Ok(file) => blocking_query(move || table::describe(&file, index, column_offset)).await,
+        // The file has not arrived yet, so its signed outline is described instead.
         Err(error) if table::is_temporary(&error) => {
             let Target::File(shared, _) = &selection.target else { return Err(error) };
             let app = server.app.clone();
@@ -158,7 +183,7 @@ async fn describe_table(
     }
 }
 
-fn words(texts: &[String]) -> Value {
+fn text_excerpt(texts: &[String]) -> Value {
     excerpt(texts.iter().map(String::as_str), WORDS_BYTES_MAX)
 }
 
@@ -180,11 +205,11 @@ fn metadata(view: &DatasetView) -> Value {
         "keywords": excerpt(keywords, WORDS_BYTES_MAX),
         "themes": summary.themes,
         "periods": excerpt(periods, WORDS_BYTES_MAX),
-        "places": words(&resource.spatial),
+        "places": text_excerpt(&resource.spatial),
         "issued": resource.issued,
         "update_frequency": vocabulary::frequencies_of(resource),
         "access_rights": vocabulary::access_rights_of(resource),
-        "contact_emails": words(&emails),
+        "contact_emails": text_excerpt(&emails),
         "landing_page_url": resource.landing_page.first(),
         "endpoint_url": resource.endpoint_url.first(),
         "distributions": excerpt(resource.distribution.iter().map(distribution), SECTION_BYTES_MAX),
@@ -202,11 +227,11 @@ fn distribution(distribution: &Distribution) -> Value {
         "title": source::text(&distribution.title),
         "format": format.map(|raw| vocabulary::format(raw).key),
         "licence": distribution.license.first().map(|raw| vocabulary::licence(raw).key),
-        "urls": words(urls),
+        "urls": text_excerpt(urls),
     })
 }
 
-fn file(server: &Server, view: &DatasetView, file: &DataFile) -> Value {
+fn describe_file(server: &Server, view: &DatasetView, file: &DataFile) -> Value {
     let Some(edition) = file.newest() else { return json!({ "file": file.name }) };
     let tables =
         edition.tables.iter().enumerate().map(
@@ -224,9 +249,9 @@ fn file(server: &Server, view: &DatasetView, file: &DataFile) -> Value {
     let path = format!("/dataset/{}/file/{}", view.summary.id, url::segment(&file.name));
     let facts = json!({
         "bytes": edition.bytes,
-        "download_url": server.here.of(&path),
+        "download_url": server.base_url.of(&path),
         "tables": excerpt(tables, SECTION_BYTES_MAX),
         "earlier_editions": excerpt(earlier, SECTION_BYTES_MAX),
     });
-    merge(source::of_edition(&file.name, edition), facts)
+    merge_objects(source::of_edition(&file.name, edition), facts)
 }

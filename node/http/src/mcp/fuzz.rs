@@ -8,27 +8,27 @@ use super::{comparison, dataset, overview, rows, search, specification, sql};
 
 /// Parses arbitrary bytes as the arguments of each MCP tool.
 pub fn mcp(data: &[u8]) {
-    let Ok(given) = serde_json::from_slice::<JsonObject>(data) else { return };
+    let Ok(arguments) = serde_json::from_slice::<JsonObject>(data) else { return };
     for tool in super::server::TOOLS.iter() {
         match &*tool.name {
-            overview::NAME => check::<overview::Arguments>(tool, &given),
-            search::NAME => check::<search::Arguments>(tool, &given),
-            dataset::NAME => check::<dataset::Arguments>(tool, &given),
-            specification::SEARCH => check::<specification::SearchArguments>(tool, &given),
-            specification::GET => check::<specification::GetArguments>(tool, &given),
-            specification::QUERY => check::<specification::QueryArguments>(tool, &given),
-            comparison::NAME => check::<comparison::Arguments>(tool, &given),
-            sql::NAME => check::<sql::Arguments>(tool, &given),
-            _ => check::<rows::Arguments>(tool, &given),
+            overview::NAME => check::<overview::Arguments>(tool, &arguments),
+            search::NAME => check::<search::Arguments>(tool, &arguments),
+            dataset::NAME => check::<dataset::Arguments>(tool, &arguments),
+            specification::SEARCH => check::<specification::SearchArguments>(tool, &arguments),
+            specification::GET => check::<specification::GetArguments>(tool, &arguments),
+            specification::QUERY => check::<specification::QueryArguments>(tool, &arguments),
+            comparison::NAME => check::<comparison::Arguments>(tool, &arguments),
+            sql::NAME => check::<sql::Arguments>(tool, &arguments),
+            _ => check::<rows::Arguments>(tool, &arguments),
         }
     }
 }
 
 /// Checks that arguments which pass the tool's schema also fit its type, and stay the same if they
 /// are parsed again.
-fn check<T: DeserializeOwned>(tool: &Tool, given: &JsonObject) {
-    let Ok(valid) = parse::<JsonObject>(tool, given.clone()) else { return };
-    assert!(parse::<T>(tool, given.clone()).is_ok(), "{} cannot read {valid:?}", tool.name);
+fn check<T: DeserializeOwned>(tool: &Tool, arguments: &JsonObject) {
+    let Ok(valid) = parse::<JsonObject>(tool, arguments.clone()) else { return };
+    assert!(parse::<T>(tool, arguments.clone()).is_ok(), "{} cannot read {valid:?}", tool.name);
     assert_eq!(parse::<JsonObject>(tool, valid.clone()).ok().as_ref(), Some(&valid));
     if let Ok(query) = parse::<rows::TableQuery>(tool, valid) {
         drop(query.parameters());

@@ -45,7 +45,7 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     })?;
 
     let index = server.app.index.clone();
-    let (report, page, list) = blocking(move || {
+    let (federation, datasets_page, agency_page) = blocking(move || {
         let filters = Filters::default().with(Term::Kind, [kind_name(DatasetKind::Dataset)]);
         // Only the total and the facets of this search are used.
         let datasets = SearchRequest { filters, limit: 1, ..SearchRequest::default() };
@@ -59,7 +59,7 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     })
     .await?;
 
-    let agencies = list.agencies.iter().map(|agency| {
+    let agencies = agency_page.agencies.iter().map(|agency| {
         json!({
             "id": agency.id,
             "name": agency.name,
@@ -68,31 +68,34 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
         })
     });
 
-    let with_tables = values(&page.facets, Filter::HasTable).first().map_or(0, |value| value.count);
+    let with_tables = facet_values(&datasets_page.facets, Filter::HasTable)
+        .first()
+        .map_or(0, |value| value.count);
     let data = json!({
-        "federation": report.federation.name,
-        "agency_count": report.agencies,
+        "federation": federation.federation.name,
+        "agency_count": federation.agencies,
         "datasets_with_tables": with_tables,
         "agencies": agencies.collect::<Vec<_>>(),
-        "themes": facet(&page.facets, Term::Theme),
-        "formats": facet(&page.facets, Term::Format),
-        "licences": facet(&page.facets, Term::Licence),
-        "languages": facet(&page.facets, Term::Language),
-        "page_url": server.here.of("/"),
-        "api_url": server.here.of("/api/v1/federation"),
+        "themes": facet_excerpt(&datasets_page.facets, Term::Theme),
+        "formats": facet_excerpt(&datasets_page.facets, Term::Format),
+        "licences": facet_excerpt(&datasets_page.facets, Term::Licence),
+        "languages": facet_excerpt(&datasets_page.facets, Term::Language),
+        "page_url": server.base_url.of("/"),
+        "api_url": server.base_url.of("/api/v1/federation"),
     });
-    Ok(Reply::new(page.total, data).with_next(list.next.map(|after| json!({ "after": after }))))
+    Ok(Reply::new(datasets_page.total, data)
+        .with_next(agency_page.next.map(|after| json!({ "after": after }))))
 }
 
-fn values(facets: &[Facet], filter: Filter) -> &[FacetValue] {
+fn facet_values(facets: &[Facet], filter: Filter) -> &[FacetValue] {
     let found = facets.iter().find(|facet| facet.name == filter.name());
     found.map_or(&[], |facet| facet.values.as_slice())
 }
 
-fn facet(facets: &[Facet], term: Term) -> Value {
-    let listed = values(facets, Filter::Term(term)).iter().map(|one| {
-        let label = Some(&one.label).filter(|label| **label != one.value);
-        json!({ "value": one.value, "label": label, "datasets": one.count })
+fn facet_excerpt(facets: &[Facet], term: Term) -> Value {
+    let listed = facet_values(facets, Filter::Term(term)).iter().map(|value| {
+        let label = Some(&value.label).filter(|label| **label != value.value);
+        json!({ "value": value.value, "label": label, "datasets": value.count })
     });
     excerpt(listed, FACET_BYTES_MAX)
 }

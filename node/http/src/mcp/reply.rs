@@ -50,10 +50,15 @@ impl Reply {
         Self { total: total.into(), notes: Vec::new(), next: None, data }
     }
 
-    /// Adds a remark if it applies. It is static so that it cannot contain publishers' text.
-    pub(super) fn note_if(mut self, applies: bool, note: &'static str) -> Self {
-        self.notes.extend(applies.then_some(note));
+    /// Adds a remark. It is static so that it cannot contain publishers' text.
+    pub(super) fn note(mut self, note: &'static str) -> Self {
+        self.notes.push(note);
         self
+    }
+
+    /// Adds a remark if it applies.
+    pub(super) fn note_if(self, applies: bool, note: &'static str) -> Self {
+        if applies { self.note(note) } else { self }
     }
 
     /// States how to get the next page, if there is one.
@@ -69,7 +74,8 @@ impl Reply {
                  arguments in next added.",
             );
         }
-        if tidy_data(&mut self.data) {
+        let has_cut_text = tidy_data(&mut self.data);
+        if has_cut_text {
             self.notes.push("Texts that end in …[cut] are shortened. api_url has them in full.");
         }
         let mut result = json!({
@@ -82,7 +88,7 @@ impl Reply {
             result["next"] = next;
         }
         result["untrusted_data"] = self.data;
-        finish(result, CallToolResult::success)
+        text_and_structured_result(result, CallToolResult::success)
     }
 }
 
@@ -100,7 +106,7 @@ impl ToolError {
 
     /// Converts it to the protocol's form.
     pub(super) fn into_result(self) -> CallToolResult {
-        finish(self.0, CallToolResult::error)
+        text_and_structured_result(self.0, CallToolResult::error)
     }
 }
 
@@ -140,7 +146,10 @@ impl From<ApiError> for ToolError {
 }
 
 /// Returns a result as text, for models, and as structured content, for programs.
-fn finish(value: Value, make: fn(Vec<ContentBlock>) -> CallToolResult) -> CallToolResult {
+fn text_and_structured_result(
+    value: Value,
+    make: fn(Vec<ContentBlock>) -> CallToolResult,
+) -> CallToolResult {
     let mut result = make(vec![ContentBlock::text(escaped_json(&value))]);
     result.structured_content = Some(value);
     result
@@ -188,13 +197,13 @@ fn tidy_fields(fields: &mut JsonObject) -> bool {
             name if name.ends_with("url") => URL_CHARS_MAX,
             _ => TEXT_CHARS_MAX,
         };
-        is_cut |= tidy(value, chars_max);
+        is_cut |= shorten_and_prune(value, chars_max);
     }
     is_cut
 }
 
 /// Shortens long texts, and drops the empty fields of objects. Returns whether a text is cut.
-fn tidy(value: &mut Value, chars_max: usize) -> bool {
+fn shorten_and_prune(value: &mut Value, chars_max: usize) -> bool {
     match value {
         Value::String(text) => {
             if let Some((end, _)) = text.char_indices().nth(chars_max) {
@@ -207,7 +216,7 @@ fn tidy(value: &mut Value, chars_max: usize) -> bool {
         Value::Array(items) => {
             let mut is_cut = false;
             for item in items {
-                is_cut |= tidy(item, chars_max);
+                is_cut |= shorten_and_prune(item, chars_max);
             }
             is_cut
         }
@@ -224,12 +233,16 @@ fn tidy(value: &mut Value, chars_max: usize) -> bool {
 }
 
 /// Takes the first items that fit in `bytes_max`, and at least one, so that paging advances.
-pub(super) fn fit(items: impl IntoIterator<Item = Value>, bytes_max: usize) -> Vec<Value> {
+pub(super) fn take_within_bytes(
+    items: impl IntoIterator<Item = Value>,
+    bytes_max: usize,
+) -> Vec<Value> {
     let mut taken = Vec::new();
     let mut bytes = 0;
     for mut item in items {
-        tidy(&mut item, TEXT_CHARS_MAX);
-        bytes += escaped_json(&item).len() + 1;
+        shorten_and_prune(&mut item, TEXT_CHARS_MAX);
+        bytes += escaped_json(&item).len() + ",".len();
+        // The first item is always taken, so that paging advances.
         if bytes > bytes_max && !taken.is_empty() {
             break;
         }
@@ -245,7 +258,7 @@ pub(super) fn excerpt<T: Into<Value>>(
 ) -> Value {
     let items = items.into_iter();
     let count = items.len();
-    let mut taken = fit(items.map(Into::into), bytes_max);
+    let mut taken = take_within_bytes(items.map(Into::into), bytes_max);
     if taken.len() < count {
         taken.push(json!({ "more_not_listed": count - taken.len() }));
     }
@@ -267,7 +280,7 @@ mod tests {
 
     #[test]
     fn a_long_text_is_cut_once_and_the_result_says_so() {
-        let rows = fit([json!(["ö".repeat(TEXT_CHARS_MAX + 1), null])], 1);
+        let rows = take_within_bytes([json!(["ö".repeat(TEXT_CHARS_MAX + 1), null])], 1);
         let result = Reply::new(1, json!({ "rows": rows })).into_result();
         let result = result.structured_content.unwrap();
         let cut = format!("{}{CUT}", "ö".repeat(TEXT_CHARS_MAX));

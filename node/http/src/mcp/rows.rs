@@ -13,9 +13,9 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::arguments::{index_schema, object_schema, string_schema};
-use super::reply::{LIST_BYTES_MAX, Reply, ToolError, excerpt, fit};
+use super::reply::{LIST_BYTES_MAX, Reply, ToolError, excerpt, take_within_bytes};
 use super::server::{Server, read_only_tool};
-use super::source::{self, merge};
+use super::source::{self, merge_objects};
 use super::table::{self, COLUMNS_MAX, Location};
 use crate::error::{ApiError, ApiResult};
 use crate::middleware::usage::Use;
@@ -71,11 +71,11 @@ const DESCRIPTION: &str = "Filters, sorts, groups and aggregates the rows of a d
     \"aggregates\": [{\"function\": \"sum\", \"column\": \"Belopp\"}], \
     \"sort\": {\"column\": \"Belopp__sum\", \"direction\": \"desc\"}, \"limit\": 5}";
 
-fn word(words: &[&str], description: &str) -> Value {
+fn enum_schema(words: &[&str], description: &str) -> Value {
     json!({ "type": "string", "enum": words, "description": description })
 }
 
-fn list(items: &Value, max: usize, description: &str) -> Value {
+fn list_schema(items: &Value, max: usize, description: &str) -> Value {
     json!({ "type": "array", "items": items, "maxItems": max, "description": description })
 }
 
@@ -84,7 +84,7 @@ fn filter_schema() -> Value {
         "column": string_schema(
             "A column, or an aggregate such as Belopp__sum to filter the groups.",
         ),
-        "op": word(
+        "op": enum_schema(
             &OPERATORS.map(|(name, _)| name),
             "The default is eq. eq, ne, in and not_in compare whole values and are case-sensitive. \
              contains, not_contains, starts_with and ends_with ignore case. matches takes a \
@@ -104,8 +104,8 @@ fn filter_schema() -> Value {
 
 pub(super) fn tool() -> Tool {
     let version = json!({ "version": string_schema("Only for a next page: copy it from next.") });
-    let table = merge(Location::properties(), version);
-    let schema = object_schema(&["dataset"], merge(table, query_properties()));
+    let table = merge_objects(Location::properties(), version);
+    let schema = object_schema(&["dataset"], merge_objects(table, query_properties()));
     read_only_tool(NAME, "Query a table", DESCRIPTION, schema)
 }
 
@@ -113,38 +113,38 @@ pub(super) fn tool() -> Tool {
 pub(super) fn query_properties() -> Value {
     let group = json!({
         "column": string_schema("The column to group by."),
-        "period": word(&Period::ALL.map(Period::word), "For dates: the period to group by."),
+        "period": enum_schema(&Period::ALL.map(Period::word), "For dates: the period to group by."),
     });
     let aggregate = json!({
-        "function": word(&Function::words(), "The function to compute. distinct counts distinct values."),
+        "function": enum_schema(&Function::words(), "The function to compute. distinct counts distinct values."),
         "column": string_schema(
             "The column. Omit it with count to count rows instead of non-empty cells.",
         ),
     });
     let order = json!({
         "column": string_schema("A column of the result, such as Belopp, Belopp__sum or __count."),
-        "direction": word(&["asc", "desc"], "The default is asc."),
+        "direction": enum_schema(&["asc", "desc"], "The default is asc."),
     });
 
     json!({
-        "filters": list(&filter_schema(), FILTERS_MAX, "Conditions that must all hold."),
+        "filters": list_schema(&filter_schema(), FILTERS_MAX, "Conditions that must all hold."),
         "search": string_schema("Words that a row must contain, in any column and any case."),
-        "group_by": list(
+        "group_by": list_schema(
             &object_schema(&["column"], group),
             TERMS_MAX,
             "Returns one row for each distinct value or combination. Use it also to list the \
              values of a column.",
         ),
-        "aggregates": list(
+        "aggregates": list_schema(
             &object_schema(&["function"], aggregate),
             TERMS_MAX,
             "Computed for each group, or without group_by for all matching rows.",
         ),
-        "sort": merge(
+        "sort": merge_objects(
             object_schema(&["column"], order),
             json!({ "description": "The one column to sort the result by." }),
         ),
-        "columns": list(
+        "columns": list_schema(
             &json!({ "type": "string" }),
             COLUMNS_MAX,
             "The columns of the result to return. The default is all.",
@@ -224,12 +224,12 @@ struct Order {
 }
 
 impl Condition {
-    /// Translates the filter at `place`. The API ignores a filter with an empty value, so none may
+    /// Translates the filter at `index`. The API ignores a filter with an empty value, so none may
     /// be passed on.
-    fn parameter(&self, place: usize) -> Result<Parameter, ToolError> {
+    fn parameter(&self, index: usize) -> Result<Parameter, ToolError> {
         let op = self.op.as_deref().unwrap_or(if self.values.is_empty() { "eq" } else { "in" });
         let invalid = |needs: &str, hint: &str| {
-            Err(ToolError::invalid(format!("filters[{place}]: {op} takes {needs}"), hint))
+            Err(ToolError::invalid(format!("filters[{index}]: {op} takes {needs}"), hint))
         };
         let (op, value) = match (op, self.value.as_str(), self.values.as_slice()) {
             ("is_null" | "is_not_null", "", []) => (op, String::new()),
@@ -237,7 +237,7 @@ impl Condition {
             // A single value that contains a comma would be read as a list.
             ("in", "", [only]) if !only.is_empty() => ("eq", only.clone()),
             ("not_in", "", [only]) if !only.is_empty() => ("ne", only.clone()),
-            ("in" | "not_in", "", values @ [_, _, ..]) => (op, join(values)),
+            ("in" | "not_in", "", values @ [_, _, ..]) => (op, join_list(values)),
             ("in" | "not_in", ..) => {
                 return invalid(
                     "a list in values, and no value",
@@ -250,13 +250,16 @@ impl Condition {
                 return invalid("one non-empty value", hint);
             }
         };
-        let word = OPERATORS.iter().find(|(name, _)| *name == op).map_or(op, |(_, word)| *word);
-        Ok((format!("{}__{word}", self.column), value))
+        let api_operator = OPERATORS
+            .iter()
+            .find(|(name, _)| *name == op)
+            .map_or(op, |(_, api_operator)| *api_operator);
+        Ok((format!("{}__{api_operator}", self.column), value))
     }
 }
 
 /// Joins values or column names with commas, or with the unit separator if one has a comma.
-fn join(items: &[String]) -> String {
+fn join_list(items: &[String]) -> String {
     let has_comma = items.iter().any(|item| item.contains(','));
     items.join(String::from(if has_comma { BETWEEN } else { ',' }).as_str())
 }
@@ -265,14 +268,14 @@ impl TableQuery {
     /// Returns the API's parameters for everything but paging.
     pub(super) fn parameters(&self) -> Result<Vec<Parameter>, ToolError> {
         let filters =
-            self.filters.iter().enumerate().map(|(place, filter)| filter.parameter(place));
-        let mut all = filters.collect::<Result<Vec<_>, _>>()?;
+            self.filters.iter().enumerate().map(|(index, filter)| filter.parameter(index));
+        let mut parameters = filters.collect::<Result<Vec<_>, _>>()?;
         if !self.search.is_empty() {
-            all.push(("_search".to_owned(), self.search.clone()));
+            parameters.push(("_search".to_owned(), self.search.clone()));
         }
 
         for Grouping { column, period } in &self.group_by {
-            all.push((format!("{column}__groupby"), period.clone()));
+            parameters.push((format!("{column}__groupby"), period.clone()));
         }
         for Aggregation { function, column } in &self.aggregates {
             // Models know `COUNT(*)` from SQL.
@@ -281,19 +284,24 @@ impl TableQuery {
                 let hint = "add the column; only count can be used without one";
                 return Err(ToolError::invalid(format!("{function} has no column"), hint));
             }
-            all.push((format!("{column}__{function}"), String::new()));
+            parameters.push((format!("{column}__{function}"), String::new()));
         }
 
         if let Some(Order { column, direction }) = &self.sort {
-            all.push((format!("{column}__sort"), direction.as_deref().unwrap_or("asc").to_owned()));
+            parameters.push((
+                format!("{column}__sort"),
+                direction.as_deref().unwrap_or("asc").to_owned(),
+            ));
         }
         if !self.columns.is_empty() {
-            all.push(("_columns".to_owned(), join(&self.columns)));
+            parameters.push(("_columns".to_owned(), join_list(&self.columns)));
         }
         for (name, is_set) in [(COMPLETE, self.complete), (STRICT, self.strict)] {
-            all.extend(is_set.then(|| (name.to_owned(), "true".to_owned())));
+            if is_set {
+                parameters.push((name.to_owned(), "true".to_owned()));
+            }
         }
-        Ok(all)
+        Ok(parameters)
     }
 
     pub(super) const fn needs_all_rows(&self) -> bool {
@@ -313,15 +321,16 @@ impl TableQuery {
         &self,
         server: &Server,
         table: &OpenTable,
-        (page, api): (&str, &str),
+        page: &str,
+        api: &str,
         parameters: &[Parameter],
     ) -> Value {
         let link = |path: &str, more: &[Parameter]| {
             let pairs = parameters.iter().chain(more).map(|(name, value)| (&**name, &**value));
-            server.here.of(&url::with_query(path, pairs))
+            server.base_url.of(&url::with_query(path, pairs))
         };
         let urls = json!({ "page_url": link(page, &[]), "api_url": link(api, &self.paging()) });
-        merge(urls, csv_urls(server, table, api, parameters))
+        merge_objects(urls, csv_urls(server, table, api, parameters))
     }
 
     /// Returns the request for one page, with its conditions. `parameters` are those of
@@ -334,11 +343,11 @@ impl TableQuery {
     ) -> Result<(Request, Conditions), ToolError> {
         self.check_names(table)?;
         let rest = parameters.into_iter().chain(self.paging()).collect();
-        let mut question = TableRequest { rest, ..TableRequest::default() };
-        let mut conditions = question.take_conditions(Some(table))?;
+        let mut table_request = TableRequest { rest, ..TableRequest::default() };
+        let mut conditions = table_request.take_conditions(Some(table))?;
         conditions.version = version.filter(|version| !version.is_empty());
         table.require(&conditions).map_err(ApiError::from)?;
-        Ok((question.request(table)?, conditions))
+        Ok((table_request.request(table)?, conditions))
     }
 
     /// Rejects a group or aggregate that the API would read as a filter on a column of its name.
@@ -364,7 +373,7 @@ pub(super) fn csv_urls(
     parameters: &[Parameter],
 ) -> Value {
     let pairs: Vec<_> = parameters.iter().map(|(name, value)| (&**name, &**value)).collect();
-    let link = |extent| server.here.of(&download(api, "csv", &pairs, extent));
+    let link = |extent| server.base_url.of(&download(api, "csv", &pairs, extent));
     json!({
         "csv_url": link(Extent::Whole),
         "partial_csv_url": table.is_partial().then(|| link(Extent::Available)),
@@ -377,30 +386,33 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     let view = location.view(&server.app).await?;
     let selection = location.find(&server.app, &view).await?;
     let target = selection.target.clone();
-    let address = source::of_address(&server.here, &selection);
+    let address = source::of_address(&server.base_url, &selection);
     let is_part = selection.notices.part_of.is_some();
-    let file = server.app.open(selection).await?;
+    let table = server.app.open(selection).await?;
 
     // These keep a new upload or schema from changing the table between two pages.
-    let (name, edition) = file.pinned_edition().unzip();
-    let pins = json!({ "file": name, "edition": edition, "version": file.version() });
+    let (name, edition) = table.pinned_edition().unzip();
+    let pins = json!({ "file": name, "edition": edition, "version": table.version() });
     let id = view.summary.id;
 
-    let cited =
-        file.citation_parameters(parameters.iter().map(|(name, value)| (&**name, &**value)));
-    let is_cited = cited.is_some();
-    let mut selector = location.with_index(cited.unwrap_or_else(|| file.pins()));
-    selector.retain(|(name, _)| name != VERSION);
-    selector.extend_from_slice(&parameters);
-    let source = source::of_table(&server.here, &view, &target, is_cited.then_some(&selector));
+    // The URLs select the table by its citation if it has one, and otherwise by its edition.
+    let citation =
+        table.citation_parameters(parameters.iter().map(|(name, value)| (&**name, &**value)));
+    let has_citation = citation.is_some();
+    let mut url_parameters = location.with_index(citation.unwrap_or_else(|| table.pins()));
+    url_parameters.retain(|(name, _)| name != VERSION);
+    url_parameters.extend_from_slice(&parameters);
+
+    let cited_parameters = has_citation.then_some(url_parameters.as_slice());
+    let source = source::of_table(&server.base_url, &view, &target, cited_parameters);
     let page_path = format!("/dataset/{id}/table");
     let api_path = format!("/api/v1/datasets/{id}/rows");
-    let urls = query.urls(server, &file, (&page_path, &api_path), &selector);
+    let urls = query.urls(server, &table, &page_path, &api_path, &url_parameters);
 
-    let (request, conditions) = query.request(&file, parameters, version)?;
-    let page = blocking_query(move || read(&file, &request, &conditions)).await?;
+    let (request, conditions) = query.request(&table, parameters, version)?;
+    let page = blocking_query(move || read_page(&table, &request, &conditions)).await?;
     server.usage.put(Use::Of(id, UsageKind::Table));
-    let source = merge(merge(source, address), urls);
+    let source = merge_objects(merge_objects(source, address), urls);
     Ok(page
         .into_reply(&query, &source, pins)
         .note_if(is_part, source::NOTE_PART)
@@ -425,7 +437,7 @@ impl ResultPage {
     /// Converts it to a result. `pin` has the arguments that keep the next page on the same rows.
     pub(super) fn into_reply(self, query: &TableQuery, source: &Value, pin: Value) -> Reply {
         let end = query.offset.saturating_add(self.rows);
-        Reply::new(self.total, merge(self.data, json!({ "source": source })))
+        Reply::new(self.total, merge_objects(self.data, json!({ "source": source })))
             .note_if(self.has_warnings, NOTE_WARNINGS)
             .note_if(
                 self.is_partial,
@@ -446,22 +458,22 @@ impl ResultPage {
                 self.columns > COLUMNS_MAX,
                 "Not all columns are shown. Choose some with columns.",
             )
-            .with_next((end < self.total).then(|| merge(json!({ "offset": end }), pin)))
+            .with_next((end < self.total).then(|| merge_objects(json!({ "offset": end }), pin)))
     }
 }
 
 /// Lists the basis of a result. The list may be shortened, so the doubtful publishers come first.
 pub(super) fn basis_of(mut publishers: Vec<PublisherBasis>) -> Value {
     const BYTES_MAX: usize = 4 * 1024;
-    publishers.sort_by_key(|own| core::cmp::Reverse(own.doubtful()));
+    publishers.sort_by_key(|publisher| core::cmp::Reverse(publisher.doubtful()));
     json!(
         (!publishers.is_empty())
-            .then(|| excerpt(publishers.iter().map(|own| json!(own)), BYTES_MAX))
+            .then(|| excerpt(publishers.iter().map(|publisher| json!(publisher)), BYTES_MAX))
     )
 }
 
 /// Runs a request.
-pub(super) fn read(
+pub(super) fn read_page(
     file: &OpenTable,
     request: &Request,
     conditions: &Conditions,
@@ -473,7 +485,8 @@ pub(super) fn read(
     // One batch holds far more than a result. If it ends early, the result has a next page.
     let batch = cursor.next_batch()?;
     let fields = cursor.fields();
-    let rows = batch.map_or_default(|batch| fit(table::cells(&batch, fields), LIST_BYTES_MAX));
+    let rows = batch
+        .map_or_default(|batch| take_within_bytes(table::cells(&batch, fields), LIST_BYTES_MAX));
 
     let matching_rows = cursor.matching_rows();
     let left_out = cursor.left_out();

@@ -1,5 +1,6 @@
 //! The tool that searches for datasets, through the API's own handler.
 
+use dela_core::query::Index;
 use dela_core::query::file_groups::{Addressed, FileGroups};
 use dela_core::query::specifications::DatasetKey;
 use dela_protocol::api::{DatasetSummary, Extended};
@@ -12,7 +13,7 @@ use super::arguments::{object_schema, string_schema};
 use super::reply::{Reply, ToolError, excerpt};
 use super::server::{Server, read_only_tool};
 use super::source;
-use crate::error::{ApiError, ApiResult};
+use crate::error::ApiResult;
 use crate::public_url::PublicAddress;
 use crate::request::{Parameters, blocking, lists};
 use crate::url;
@@ -108,31 +109,24 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
     let paging = [("limit", limit.as_str()), ("after", arguments.after.as_str())];
     let paging = paging.into_iter().filter(|(_, value)| !value.is_empty());
     let query = url::query(arguments.parameters().chain(paging));
-    let Extended { base: page, mut more } =
+    let Extended { base: page, more: mut details } =
         crate::search::search(server.app.clone(), Parameters::read(&query)?).await?;
-    more.more.map_urls(|path| server.here.of(path));
+    let matching_values = &mut details.more;
+    matching_values.map_urls(|path| server.base_url.of(path));
 
     let index = server.app.index.clone();
-    let here = server.here.clone();
+    let base_url = server.base_url.clone();
     let summaries = page.datasets;
-    let hits = blocking(move || {
-        let hits = summaries.iter().map(|summary| -> ApiResult<Value> {
-            let files = index.public_files(&summary.agency, &summary.id)?;
-            let named = DatasetKey { agency: summary.agency, dataset: summary.id };
-            Ok(hit(&here, summary, &index.groups_among(named, &files)?))
-        });
-        hits.collect::<Result<Vec<Value>, ApiError>>()
-    })
-    .await?;
+    let hits = blocking(move || describe_hits(&index, &base_url, &summaries)).await?;
 
     let data = json!({
         "datasets": hits,
         "hits_with_all_words": page.with_all_words,
         "corrected_query": page.corrected,
-        "page_url": server.here.of(&url::with_query("/search", arguments.parameters())),
-        "api_url": server.here.of(&format!("/api/v1/datasets?{query}")),
+        "page_url": server.base_url.of(&url::with_query("/search", arguments.parameters())),
+        "api_url": server.base_url.of(&format!("/api/v1/datasets?{query}")),
     });
-    let data = source::merge(data, json!(more));
+    let data = source::merge_objects(data, json!(details));
 
     let has_unmatched_filter = data.get("unmatched_filters").is_some();
     let has_unmatched_word = data.get("unmatched_words").is_some();
@@ -161,9 +155,23 @@ pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, 
         .with_next(page.next.map(|after| json!({ "after": after }))))
 }
 
+fn describe_hits(
+    index: &Index,
+    base_url: &PublicAddress,
+    summaries: &[DatasetSummary],
+) -> ApiResult<Vec<Value>> {
+    let mut hits = Vec::new();
+    for summary in summaries {
+        let files = index.public_files(&summary.agency, &summary.id)?;
+        let dataset = DatasetKey { agency: summary.agency, dataset: summary.id };
+        hits.push(describe_hit(base_url, summary, &index.groups_among(dataset, &files)?));
+    }
+    Ok(hits)
+}
+
 /// Describes the table that `query_rows` reads by default.
 fn main_table(groups: &FileGroups<'_>) -> Option<Value> {
-    let (first, rows, source) = match groups.main_table()? {
+    let (first_file, rows, source) = match groups.main_table()? {
         Addressed::File(file) => {
             let edition = file.newest()?;
             let source = source::of_edition(&file.name, edition);
@@ -171,9 +179,9 @@ fn main_table(groups: &FileGroups<'_>) -> Option<Value> {
         }
         Addressed::Table(table) => {
             let mut parts = table.files.iter().filter_map(|name| groups.file(name));
-            let first = parts.find(|file| file.has_table())?;
+            let first_file = parts.find(|file| file.has_table())?;
             let source = match table.lone_file() {
-                Some(_) => source::of_edition(&first.name, first.newest()?),
+                Some(_) => source::of_edition(&first_file.name, first_file.newest()?),
                 None => json!({
                     "file": table.name,
                     "file_count": table.files.len(),
@@ -181,34 +189,41 @@ fn main_table(groups: &FileGroups<'_>) -> Option<Value> {
                     "edition_date": table.issued_at,
                 }),
             };
-            (first, groups.signed_rows(&table), source)
+            (first_file, groups.signed_rows(&table), source)
         }
     };
 
-    let columns = first.newest()?.tables.first()?.columns.iter().map(|column| column.name.as_str());
+    let first_table = first_file.newest()?.tables.first()?;
+    let columns = first_table.columns.iter().map(|column| column.name.as_str());
     let facts = json!({
-        "address": groups.address_of(&first.name),
+        "address": groups.address_of(&first_file.name),
         "rows": rows,
         "columns": excerpt(columns, NAMES_BYTES_MAX),
     });
-    Some(source::merge(source, facts))
+    Some(source::merge_objects(source, facts))
 }
 
 /// Describes a dataset and its main table.
-fn hit(here: &PublicAddress, summary: &DatasetSummary, groups: &FileGroups<'_>) -> Value {
+fn describe_hit(
+    base_url: &PublicAddress,
+    summary: &DatasetSummary,
+    groups: &FileGroups<'_>,
+) -> Value {
     let main_table = main_table(groups);
-    let others =
+
+    // A multi-file table counts once, and every other file by its sheets.
+    let separate_files =
         groups.files().iter().filter(|file| groups.grouping().table_of(&file.name).is_none());
-    let sheets: usize =
-        others.filter_map(DataFile::newest).map(|edition| edition.tables.len()).sum();
-    let tables = groups.tables().count() + sheets;
+    let sheet_count: usize =
+        separate_files.filter_map(DataFile::newest).map(|edition| edition.tables.len()).sum();
+    let table_count = groups.tables().count() + sheet_count;
     let facts = json!({
         "kind": summary.kind,
         "description": source::text(&summary.description),
         "formats": excerpt(summary.formats.iter().map(String::as_str), NAMES_BYTES_MAX),
         "has_table": groups.files().iter().any(DataFile::has_table),
-        "table_count": (tables > 1).then_some(tables),
+        "table_count": (table_count > 1).then_some(table_count),
         "main_table": main_table,
     });
-    source::merge(source::of_dataset(here, summary), facts)
+    source::merge_objects(source::of_dataset(base_url, summary), facts)
 }

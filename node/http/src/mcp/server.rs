@@ -85,33 +85,35 @@ pub(super) fn read_only_tool(
 #[derive(Debug, Clone)]
 pub(super) struct Server {
     pub(super) app: App,
-    pub(super) here: PublicAddress,
+    pub(super) base_url: PublicAddress,
     pub(super) usage: UsageRecorder,
     client: Option<RequestContext>,
 }
 
 impl Server {
     /// Creates the server. It must be called on the task that handles the HTTP request.
-    pub(super) fn for_this_request(here: PublicAddress, app: App) -> Self {
-        Self { app, here, usage: UsageRecorder::here(), client: RequestContext::here() }
+    pub(super) fn for_this_request(base_url: PublicAddress, app: App) -> Self {
+        Self { app, base_url, usage: UsageRecorder::here(), client: RequestContext::here() }
     }
 
-    async fn run(&self, tool: &Tool, given: JsonObject) -> Result<Reply, ToolError> {
+    async fn run(&self, tool: &Tool, arguments: JsonObject) -> Result<Reply, ToolError> {
         let is_listing =
             matches!(&*tool.name, overview::NAME | search::NAME | specification::SEARCH);
         let has_gaps = is_listing && !self.app.index.gaps().is_empty();
         let reply = match &*tool.name {
-            overview::NAME => Box::pin(overview::run(self, parse(tool, given)?)).await,
-            search::NAME => Box::pin(search::run(self, parse(tool, given)?)).await,
-            dataset::NAME => Box::pin(dataset::run(self, parse(tool, given)?)).await,
+            overview::NAME => Box::pin(overview::run(self, parse(tool, arguments)?)).await,
+            search::NAME => Box::pin(search::run(self, parse(tool, arguments)?)).await,
+            dataset::NAME => Box::pin(dataset::run(self, parse(tool, arguments)?)).await,
             specification::SEARCH => {
-                Box::pin(specification::search(self, parse(tool, given)?)).await
+                Box::pin(specification::search(self, parse(tool, arguments)?)).await
             }
-            comparison::NAME => Box::pin(comparison::run(self, parse(tool, given)?)).await,
-            specification::GET => Box::pin(specification::get(self, parse(tool, given)?)).await,
-            specification::QUERY => Box::pin(specification::query(self, parse(tool, given)?)).await,
-            sql::NAME => Box::pin(sql::run(self, parse(tool, given)?)).await,
-            _ => Box::pin(rows::run(self, parse(tool, given)?)).await,
+            comparison::NAME => Box::pin(comparison::run(self, parse(tool, arguments)?)).await,
+            specification::GET => Box::pin(specification::get(self, parse(tool, arguments)?)).await,
+            specification::QUERY => {
+                Box::pin(specification::query(self, parse(tool, arguments)?)).await
+            }
+            sql::NAME => Box::pin(sql::run(self, parse(tool, arguments)?)).await,
+            _ => Box::pin(rows::run(self, parse(tool, arguments)?)).await,
         };
         Ok(reply?.note_if(
             has_gaps,
@@ -119,13 +121,17 @@ impl Server {
         ))
     }
 
-    async fn run_within_limits(&self, tool: &Tool, given: JsonObject) -> Result<Reply, ToolError> {
-        let work = tokio::time::timeout(TOOL_TIMEOUT, Box::pin(self.run(tool, given)));
-        let ended = match self.client.clone() {
+    async fn run_within_limits(
+        &self,
+        tool: &Tool,
+        arguments: JsonObject,
+    ) -> Result<Reply, ToolError> {
+        let work = tokio::time::timeout(TOOL_TIMEOUT, Box::pin(self.run(tool, arguments)));
+        let outcome = match self.client.clone() {
             Some(client) => client.serve(work).await,
             None => work.await,
         };
-        ended.unwrap_or_else(|_| {
+        outcome.unwrap_or_else(|_| {
             let hint = "the node may still be fetching the file from its publisher";
             Err(ApiError::new(Kind::Timeout, "the result was not ready in time", hint).into())
         })
@@ -136,7 +142,7 @@ impl ServerHandler for Server {
     fn get_info(&self) -> ServerConfig {
         let implementation = Implementation::new("dela", dela_os::VERSION)
             .with_title("Dela open data")
-            .with_website_url(self.here.of("/"));
+            .with_website_url(self.base_url.of("/"));
         ServerConfig::new(ServerCapabilities::builder().enable_tools().build())
             .with_server_info(implementation)
             .with_instructions(INSTRUCTIONS)
@@ -172,11 +178,13 @@ impl ServerHandler for Server {
         };
         let work = Box::pin(self.run_within_limits(tool, request.arguments.unwrap_or_default()));
         // rmcp cancels the token when the client disconnects, but does not stop the task.
-        match context.ct.run_until_cancelled(panics::catch(work)).await {
-            Some(Some(Ok(reply))) => Ok(reply.into_result().into()),
-            Some(Some(Err(error))) => Ok(error.into_result().into()),
-            Some(None) => Err(ErrorData::internal_error("the tool failed because of a bug", None)),
-            None => Err(ErrorData::internal_error("the request was cancelled", None)),
+        let Some(finished) = context.ct.run_until_cancelled(panics::catch(work)).await else {
+            return Err(ErrorData::internal_error("the request was cancelled", None));
+        };
+        match finished {
+            Some(Ok(reply)) => Ok(reply.into_result().into()),
+            Some(Err(error)) => Ok(error.into_result().into()),
+            None => Err(ErrorData::internal_error("the tool failed because of a bug", None)),
         }
     }
 }

@@ -29,10 +29,10 @@ pub(super) const NOTE_PART: &str = "These rows are only one file of the table in
     For all its rows, use its address as file.";
 
 /// Returns the lasting address of a selected table, and the page that always shows its latest data.
-pub(super) fn of_address(here: &PublicAddress, selection: &Selection) -> Value {
+pub(super) fn of_address(base_url: &PublicAddress, selection: &Selection) -> Value {
     let whole = selection.notices.part_of.as_ref();
     let address = whole.map_or(&selection.name, |whole| &whole.address);
-    let urls = Urls { here, dataset: selection.dataset }.of_table(address);
+    let urls = Urls { base_url, dataset: selection.dataset }.of_table(address);
     json!({ "address": address, "latest_page_url": urls.page_url, "part_of": whole })
 }
 
@@ -42,7 +42,7 @@ pub(super) fn text(texts: &[Text]) -> Option<&str> {
 }
 
 /// Returns a dataset's title, publisher, licence and URLs.
-pub(super) fn of_dataset(here: &PublicAddress, summary: &DatasetSummary) -> Value {
+pub(super) fn of_dataset(base_url: &PublicAddress, summary: &DatasetSummary) -> Value {
     let (licence, licence_url) = match summary.licences.as_slice() {
         [] => (NO_LICENCE.to_owned(), None),
         [only] => (only.clone(), vocabulary::licence_iri(only)),
@@ -60,8 +60,8 @@ pub(super) fn of_dataset(here: &PublicAddress, summary: &DatasetSummary) -> Valu
         "licence": licence,
         "licence_url": licence_url,
         "modified": summary.modified,
-        "page_url": here.of(&format!("/dataset/{}", summary.id)),
-        "api_url": here.of(&format!("/api/v1/datasets/{}", summary.id)),
+        "page_url": base_url.of(&format!("/dataset/{}", summary.id)),
+        "api_url": base_url.of(&format!("/api/v1/datasets/{}", summary.id)),
     })
 }
 
@@ -73,7 +73,7 @@ pub(super) fn of_edition(name: &str, edition: &Edition) -> Value {
 /// Returns the facts about a dataset and one of its tables. `cited` has the parameters of its lasting
 /// link, from which a ready-made citation is made.
 pub(super) fn of_table(
-    here: &PublicAddress,
+    base_url: &PublicAddress,
     view: &DatasetView,
     target: &Target,
     cited: Option<&[(String, String)]>,
@@ -96,13 +96,16 @@ pub(super) fn of_table(
     let citation = cited.map(|parameters| {
         let pairs = parameters.iter().map(|(name, value)| (&**name, &**value));
         let page = url::with_query(&format!("/dataset/{}/table", view.summary.id), pairs);
-        citation_text(view, name, issued_at, &here.of(&page), Language::English)
+        citation_text(view, name, issued_at, &base_url.of(&page), Language::English)
     });
-    merge(merge(of_dataset(here, &view.summary), facts), json!({ "citation": citation }))
+    merge_objects(
+        merge_objects(of_dataset(base_url, &view.summary), facts),
+        json!({ "citation": citation }),
+    )
 }
 
 /// Adds the fields of one object to another, and replaces those that it already has.
-pub(super) fn merge(mut object: Value, more: Value) -> Value {
+pub(super) fn merge_objects(mut object: Value, more: Value) -> Value {
     if let (Some(fields), Value::Object(more)) = (object.as_object_mut(), more) {
         fields.extend(more);
     }

@@ -13,10 +13,10 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::arguments::{index_schema, object_schema, string_schema};
-use super::reply::{LIST_BYTES_MAX, Reply, ToolError, excerpt, fit};
+use super::reply::{LIST_BYTES_MAX, Reply, ToolError, excerpt, take_within_bytes};
 use super::rows::{self, TableQuery};
 use super::server::{Server, read_only_tool};
-use super::source::merge;
+use super::source::merge_objects;
 use super::table;
 use crate::error::ApiResult;
 use crate::request::{blocking, blocking_query};
@@ -49,7 +49,7 @@ pub(super) fn schema(more: Value) -> Value {
     let name = json!({ "specification": string_schema(
         "The id from search_specifications, its IRI or its page's URL.",
     ) });
-    object_schema(&["specification"], merge(name, more))
+    object_schema(&["specification"], merge_objects(name, more))
 }
 
 pub(super) fn get_tool() -> Tool {
@@ -69,7 +69,7 @@ pub(super) fn query_tool() -> Tool {
         \"source_publisher\"}], \"aggregates\": [{\"function\": \"sum\", \"column\": \"belopp\"}]}";
     let version =
         json!({ "version": string_schema("Fail unless the table still has this version.") });
-    let more = merge(rows::query_properties(), version);
+    let more = merge_objects(rows::query_properties(), version);
     read_only_tool(QUERY, "Query a combined table", description, schema(more))
 }
 
@@ -103,18 +103,18 @@ pub(super) async fn search(
     let finder = server.clone();
     let (total, hits) = blocking(move || {
         let index = &finder.app.index;
-        let is_all = query.trim().is_empty();
-        let found =
-            if is_all { index.specifications()? } else { index.find_specifications(&query)? };
-        let hits = found.iter().skip(offset).take(FOUND_MAX).map(|specification| {
+        let lists_all = query.trim().is_empty();
+        let matching =
+            if lists_all { index.specifications()? } else { index.find_specifications(&query)? };
+        let hits = matching.iter().skip(offset).take(FOUND_MAX).map(|specification| {
             let datasets = index.specification_summary(specification)?.datasets;
-            Ok(merge(
-                identity(&finder, specification),
+            Ok(merge_objects(
+                identifying_facts(&finder, specification),
                 json!({ "description": specification.description, "datasets": datasets }),
             ))
         });
         let hits = hits.collect::<Result<Vec<_>, IndexError>>()?;
-        Ok::<_, IndexError>((found.len(), fit(hits, LIST_BYTES_MAX)))
+        Ok::<_, IndexError>((matching.len(), take_within_bytes(hits, LIST_BYTES_MAX)))
     })
     .await?;
 
@@ -128,41 +128,44 @@ pub(super) async fn search(
 }
 
 pub(super) async fn get(server: &Server, arguments: GetArguments) -> Result<Reply, ToolError> {
-    let found = find(server, &arguments.specification).await?;
-    let combined = OpenTable::from(Arc::clone(&found));
-    let rows = combined.rows();
+    let combined = find(server, &arguments.specification).await?;
+    let open_table = OpenTable::from(Arc::clone(&combined));
+    let row_count = open_table.rows();
     let offset = arguments.column_offset;
-    let described = blocking_query(move || table::describe(&combined, 0, offset)).await?;
+    let described = blocking_query(move || table::describe(&open_table, 0, offset)).await?;
 
-    let population = &server.app.population_of(&found).dataset;
-    let absent = found
+    let population = &server.app.population_of(&combined).dataset;
+    let absent = combined
         .absent_municipalities()
         .map(|all| excerpt(all.iter().map(|municipality| municipality.name), SOURCES_BYTES_MAX));
 
     let data = json!({
-        "source": source(server, &found),
-        "description": found.specification.description,
+        "source": source(server, &combined),
+        "description": combined.specification.description,
         "table": described.facts,
-        "warnings": table::warnings(&found.warnings),
+        "warnings": table::warnings(&combined.warnings),
         "absent_municipalities": absent,
         "population_dataset": Some(population).filter(|name| !name.is_empty()),
     });
-    let reply = Reply::new(rows, data).note_if(!found.warnings.is_empty(), rows::NOTE_WARNINGS);
-    Ok(annotate(reply, &found).with_next(described.next_page()))
+    let reply =
+        Reply::new(row_count, data).note_if(!combined.warnings.is_empty(), rows::NOTE_WARNINGS);
+    Ok(annotate(reply, &combined).with_next(described.next_page()))
 }
 
 pub(super) async fn query(server: &Server, arguments: QueryArguments) -> Result<Reply, ToolError> {
     let QueryArguments { specification, version, query } = arguments;
     let parameters = query.parameters()?;
-    let found = find(server, &specification).await?;
-    let table = OpenTable::from(Arc::clone(&found));
-    let page = format!("/specification/{}", found.specification.id);
-    let urls = query.urls(server, &table, (&page, &combined_path(&found, "rows")), &parameters);
+    let combined = find(server, &specification).await?;
+    let table = OpenTable::from(Arc::clone(&combined));
+    let page_path = format!("/specification/{}", combined.specification.id);
+    let urls =
+        query.urls(server, &table, &page_path, &combined_path(&combined, "rows"), &parameters);
     let (request, conditions) = query.request(&table, parameters, version)?;
-    let page = blocking_query(move || rows::read(&table, &request, &conditions)).await?;
+    let page = blocking_query(move || rows::read_page(&table, &request, &conditions)).await?;
     // The version is included, so that a change cannot make pages lose or repeat rows.
-    let pin = json!({ "version": found.version });
-    Ok(annotate(page.into_reply(&query, &merge(source(server, &found), urls), pin), &found))
+    let pin = json!({ "version": combined.version });
+    let source = merge_objects(source(server, &combined), urls);
+    Ok(annotate(page.into_reply(&query, &source, pin), &combined))
 }
 
 pub(super) async fn find(server: &Server, name: &str) -> ApiResult<Arc<CombinedTable>> {
@@ -173,19 +176,19 @@ pub(super) async fn find(server: &Server, name: &str) -> ApiResult<Arc<CombinedT
     Box::pin(server.app.combined(in_url.unwrap_or(name))).await
 }
 
-fn identity(server: &Server, specification: &Specification) -> Value {
+fn identifying_facts(server: &Server, specification: &Specification) -> Value {
     json!({
         "id": specification.id,
         "title": specification.title,
         "iri": specification.iri(),
         "author": specification.agency_name,
-        "page_url": server.here.of(&format!("/specification/{}", specification.id)),
+        "page_url": server.base_url.of(&format!("/specification/{}", specification.id)),
     })
 }
 
 /// Returns the facts for citing a result, and its missing sources.
-pub(super) fn source(server: &Server, found: &CombinedTable) -> Value {
-    let editions = found.sources.iter().map(|source| {
+pub(super) fn source(server: &Server, combined: &CombinedTable) -> Value {
+    let editions = combined.sources.iter().map(|source| {
         let participant = &source.participant;
         json!({
             "publisher": participant.publisher,
@@ -197,7 +200,7 @@ pub(super) fn source(server: &Server, found: &CombinedTable) -> Value {
     });
 
     // The list may be shortened, so the reasons for a partial table come first.
-    let mut missing = Vec::from_iter(&found.missing);
+    let mut missing = Vec::from_iter(&combined.missing);
     missing.sort_by_key(|missing| !missing.reason.makes_partial());
     let missing = missing.into_iter().map(|missing| {
         let participant = &missing.participant;
@@ -209,33 +212,33 @@ pub(super) fn source(server: &Server, found: &CombinedTable) -> Value {
     });
 
     let more = json!({
-        "partial": found.is_partial(),
-        "version": found.version,
-        "publishers": found.publishers(),
-        "licences": excerpt(found.licences(), SOURCES_BYTES_MAX),
+        "partial": combined.is_partial(),
+        "version": combined.version,
+        "publishers": combined.publishers(),
+        "licences": excerpt(combined.licences(), SOURCES_BYTES_MAX),
         "editions": excerpt(editions, SOURCES_BYTES_MAX),
         "missing": excerpt(missing, SOURCES_BYTES_MAX),
-        "coverage_url": server.here.of(&combined_path(found, "coverage")),
+        "coverage_url": server.base_url.of(&combined_path(combined, "coverage")),
     });
-    merge(identity(server, &found.specification), more)
+    merge_objects(identifying_facts(server, &combined.specification), more)
 }
 
 /// Adds the notes on the table's coverage.
-pub(super) fn annotate(reply: Reply, found: &CombinedTable) -> Reply {
-    let lacks_licence = found.sources.iter().any(|source| source.participant.licences.is_empty());
+pub(super) fn annotate(reply: Reply, combined: &CombinedTable) -> Reply {
+    let lacks_licence =
+        combined.sources.iter().any(|source| source.participant.licences.is_empty());
     reply
         .note_if(
-            !found.gaps.is_empty(),
+            !combined.gaps.is_empty(),
             "The table is partial: this node lacks some agencies' records, so counts and sums may \
              be wrong. Say so, and name the agencies in the warnings.",
         )
         .note_if(
-            found.missing.iter().any(|missing| missing.reason.makes_partial()),
+            combined.missing.iter().any(|missing| missing.reason.makes_partial()),
             "The table is partial: shared rows are missing, so counts and sums may be too low. Say \
              so, and name the publishers in source.missing.",
         )
-        .note_if(
-            true,
+        .note(
             "The table covers only the publishers that take part. Say how many they are, and never \
              report a publisher that is not included as zero.",
         )

@@ -10,7 +10,7 @@ use super::arguments::{object_schema, string_schema};
 use super::reply::{Reply, ToolError, excerpt};
 use super::rows::{self, TableQuery};
 use super::server::{Server, read_only_tool};
-use super::source::merge;
+use super::source::merge_objects;
 use super::table::Location;
 use crate::error::ApiError;
 use crate::paths;
@@ -37,7 +37,7 @@ pub(super) fn tool() -> Tool {
         "specification": string_schema("In place of dataset: the id of a specification."),
         "version": string_schema("The version that the specification's table must have."),
     });
-    let table = object_schema(&["name"], merge(Location::properties(), table));
+    let table = object_schema(&["name"], merge_objects(Location::properties(), table));
     let paging = rows::query_properties();
     let properties = json!({
         "sql": string_schema("One SELECT statement."),
@@ -87,14 +87,15 @@ pub(super) async fn run(
     let sources = result.sql().map_or(&[][..], |sql| &sql.sources);
     let source = json!({
         "tables": sources.iter().map(describe).collect::<Vec<_>>(),
-        "page_url": server.here.of(&link("/sql", &query, &[])),
-        "api_url": server.here.of(&link(paths::SQL, &query, &[])),
+        "page_url": server.base_url.of(&link("/sql", &query, &[])),
+        "api_url": server.base_url.of(&link(paths::SQL, &query, &[])),
     });
-    let source = merge(source, rows::csv_urls(server, &result, paths::SQL, &query.parameters()));
+    let source =
+        merge_objects(source, rows::csv_urls(server, &result, paths::SQL, &query.parameters()));
 
     let (request, conditions) = page.request(&result, page.parameters()?, None)?;
     let is_partial = result.is_partial();
-    let reply = blocking_query(move || rows::read(&result, &request, &conditions))
+    let reply = blocking_query(move || rows::read_page(&result, &request, &conditions))
         .await?
         .into_reply(&page, &source, json!({}));
     Ok(reply.note_if(is_partial, "A table is partial, so counts and sums may be too low. Say so."))

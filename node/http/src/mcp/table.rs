@@ -12,7 +12,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::arguments::{index_schema, string_schema};
-use super::reply::{LIST_BYTES_MAX, Reply, ToolError, excerpt, fit};
+use super::reply::{LIST_BYTES_MAX, Reply, ToolError, excerpt, take_within_bytes};
 use crate::app::App;
 use crate::error::{ApiError, ApiResult, refused};
 use crate::request::blocking;
@@ -90,6 +90,7 @@ impl Location {
         })?;
         let index = app.index.clone();
         let page_id = id_in_page_url(&self.dataset);
+        // The URL of a dataset's page parses as an IRI, and is tried as such first.
         let find = move || match (index.dataset(&name), page_id) {
             (Err(IndexError::NotFound(_)), Some(id)) => index.dataset(&DatasetName::Id(id)),
             (found, _) => found,
@@ -99,14 +100,16 @@ impl Location {
 
     /// Finds the file or the multi-file table.
     pub(super) async fn find(&self, app: &App, view: &DatasetView) -> Result<Selection, ToolError> {
+        // `edition` is empty, a citation, or the hash of an edition.
         let citation = self.edition.parse().ok();
-        let is_hash = !self.edition.is_empty() && citation.is_none();
-        let invalid = |_| {
-            let hint = "use a hash that get_dataset lists, or omit edition to get the newest";
-            ToolError::invalid("edition is not the hash of an edition", hint)
-        };
-        let edition =
-            if is_hash { Some(self.edition.parse::<FileId>().map_err(invalid)?) } else { None };
+        let mut edition = None;
+        if !self.edition.is_empty() && citation.is_none() {
+            let hash = self.edition.parse::<FileId>().map_err(|_| {
+                let hint = "use a hash that get_dataset lists, or omit edition to get the newest";
+                ToolError::invalid("edition is not the hash of an edition", hint)
+            })?;
+            edition = Some(hash);
+        }
 
         let name = (!self.file.is_empty()).then(|| self.file.clone());
         let wanted = Wanted { name, edition, citation, index: self.table };
@@ -166,31 +169,15 @@ pub(super) fn describe(table: &OpenTable, index: usize, offset: usize) -> ApiRes
     let outline = table.outline();
     let fields = table.fields();
 
-    let mut columns = Vec::new();
-    let mut ranges = 0;
-    let page = fields.iter().zip(&table.schema().columns).skip(offset).take(COLUMNS_MAX);
-    for (field, schema) in page {
-        let mut described = column(field, schema, outline.status());
-        let is_time = field.column().kind() == Kind::Date || field.role() == Role::Time;
-        if field.distinct() <= VALUES_MAX && field.role() != Role::Measure {
-            let values = table.values(field.key(), VALUES_MAX)?;
-            let values = values.iter().map(|value| cell(field, value));
-            described["values"] = excerpt(values, VALUES_BYTES_MAX);
-        } else if is_time && field.column().kind() != Kind::Text && ranges < RANGES_MAX {
-            described["range"] = range(table, field)?;
-            ranges += 1;
-        }
-        columns.push(described);
-    }
-    let columns = fit(columns, LIST_BYTES_MAX / 2);
+    let columns = take_within_bytes(describe_columns(table, offset)?, LIST_BYTES_MAX / 2);
 
-    let shown = fields.iter().skip(offset).take(columns.len());
-    let shown: Vec<String> = shown.map(|field| field.key().to_owned()).collect();
-    let first_rows = if shown.is_empty() {
+    let listed_fields = fields.iter().skip(offset).take(columns.len());
+    let listed_names: Vec<String> = listed_fields.map(|field| field.key().to_owned()).collect();
+    let first_rows = if listed_names.is_empty() {
         Vec::new()
     } else {
-        let query = Query { columns: shown, limit: FIRST_ROWS, ..Query::default() };
-        first_batch(table, &Request::from(query))?
+        let query = Query { columns: listed_names, limit: FIRST_ROWS, ..Query::default() };
+        first_rows_of(table, &Request::from(query))?
     };
 
     let end = offset.saturating_add(columns.len());
@@ -203,7 +190,7 @@ pub(super) fn describe(table: &OpenTable, index: usize, offset: usize) -> ApiRes
         "rows": table.rows(),
         "column_count": fields.len(),
         "columns": columns,
-        "first_rows": fit(first_rows, SECTION_BYTES_MAX),
+        "first_rows": take_within_bytes(first_rows, SECTION_BYTES_MAX),
         "primary_key": excerpt(outline.primary_key().iter().map(String::as_str), VALUES_BYTES_MAX),
         "schema_status": outline.status(),
         "warnings": warnings(&[all_rows.warnings(), all_rows.notes()].concat()),
@@ -211,6 +198,31 @@ pub(super) fn describe(table: &OpenTable, index: usize, offset: usize) -> ApiRes
     });
     let next_column = (end < fields.len()).then_some(end);
     Ok(Description { facts, status: outline.status(), is_outline: false, next_column })
+}
+
+/// Describes a page of columns, each with its values if they are few, or with its range of times.
+fn describe_columns(table: &OpenTable, offset: usize) -> ApiResult<Vec<Value>> {
+    let mut columns = Vec::new();
+    let mut range_count = 0;
+    let page = table.fields().iter().zip(&table.schema().columns).skip(offset).take(COLUMNS_MAX);
+    for (field, schema) in page {
+        let kind = field.column().kind();
+        let is_category = field.distinct() <= VALUES_MAX && field.role() != Role::Measure;
+        let is_ordered_time =
+            kind == Kind::Date || (field.role() == Role::Time && kind != Kind::Text);
+
+        let mut described = describe_column(field, schema, table.outline().status());
+        if is_category {
+            let values = table.values(field.key(), VALUES_MAX)?;
+            let values = values.iter().map(|value| cell_json(field, value));
+            described["values"] = excerpt(values, VALUES_BYTES_MAX);
+        } else if is_ordered_time && range_count < RANGES_MAX {
+            described["range"] = time_range(table, field)?;
+            range_count += 1;
+        }
+        columns.push(described);
+    }
+    Ok(columns)
 }
 
 /// Describes a table from its signed outline, without reading the file.
@@ -232,7 +244,7 @@ pub(super) fn outline(
             "description": column.description,
         })
     });
-    let columns = fit(columns, LIST_BYTES_MAX / 2);
+    let columns = take_within_bytes(columns, LIST_BYTES_MAX / 2);
 
     let end = offset.saturating_add(columns.len());
     let facts = json!({
@@ -253,7 +265,7 @@ pub(super) fn heading(field: &Field) -> Value {
     json!({ "name": field.key(), "type": column.kind(), "unit": column.unit() })
 }
 
-fn column(field: &Field, schema: &ColumnSchema, status: Status) -> Value {
+fn describe_column(field: &Field, schema: &ColumnSchema, status: Status) -> Value {
     let column = field.column();
     let meaning = &schema.meaning;
     let may_be_summed = match meaning.stated_summing(status) {
@@ -283,17 +295,17 @@ fn column(field: &Field, schema: &ColumnSchema, status: Status) -> Value {
 }
 
 /// Returns the first and last value of a time column.
-fn range(table: &OpenTable, field: &Field) -> ApiResult<Value> {
+fn time_range(table: &OpenTable, field: &Field) -> ApiResult<Value> {
     let names = ["min", "max"].map(|function| format!("{}__{function}", field.key()));
     let request = table.request(names.iter().map(|name| (name.as_str(), "")));
     let request = request.map_err(|error| refused(&error.0))?;
-    let range = first_batch(table, &request)?.into_iter().next();
+    let range = first_rows_of(table, &request)?.into_iter().next();
     // Another column may have such a name, and then the request is no aggregate.
     let is_aggregate = request.aggregates.len() == names.len();
     Ok(if is_aggregate { range.unwrap_or_default() } else { Value::Null })
 }
 
-fn first_batch(table: &OpenTable, request: &Request) -> ApiResult<Vec<Value>> {
+fn first_rows_of(table: &OpenTable, request: &Request) -> ApiResult<Vec<Value>> {
     let mut cursor = table.answer(request, &Conditions::default())?.cursor;
     let batch = cursor.next_batch()?;
     Ok(batch.map_or_default(|batch| cells(&batch, cursor.fields()).take(FIRST_ROWS).collect()))
@@ -304,12 +316,12 @@ pub(super) fn cells<'a>(batch: &'a Batch, fields: &'a [Field]) -> impl Iterator<
     let table = batch.table();
     (0..table.rows()).map(move |row| {
         let cells = table.row(row).zip(fields).take(COLUMNS_MAX);
-        cells.map(|(text, field)| cell(field, text)).collect::<Value>()
+        cells.map(|(text, field)| cell_json(field, text)).collect::<Value>()
     })
 }
 
 /// Returns a cell as text. A JSON number would be rounded by clients that parse it as a float.
-fn cell(field: &Field, text: &str) -> Value {
+fn cell_json(field: &Field, text: &str) -> Value {
     if text.is_empty() { Value::Null } else { plain_cell(field.column(), text).into() }
 }
 

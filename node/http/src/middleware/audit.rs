@@ -22,7 +22,7 @@ use crate::error::{ApiError, ApiResult};
 use crate::paths::is_admin_path;
 
 /// The values of `done` with which a form redirects without having changed anything.
-const NOT_DONE: [&str; 10] = [
+const UNCHANGED_OUTCOMES: [&str; 10] = [
     "findings",
     "look-again",
     "misfit",
@@ -36,8 +36,19 @@ const NOT_DONE: [&str; 10] = [
 ];
 
 /// The forms that have changed nothing unless they redirect with `done`.
-const NEEDS_DONE: [&str; 3] =
+const FORMS_REPORTING_SUCCESS: [&str; 3] =
     ["/share/files/mapping", "/share/sources/remove", "/share/specifications/publish"];
+
+/// The routes whose field `name` is the name of a file.
+const ROUTES_WITH_FILE_NAME: [&str; 7] = [
+    "/share/files/take-back",
+    "/share/files/current",
+    "/share/files/kept",
+    "/api/v1/datasets/{id}/files",
+    "/api/v1/datasets/{id}/files/current",
+    "/api/v1/datasets/{id}/files/kept",
+    "/api/v1/previews",
+];
 
 /// The audit entry of the current request. A handler adds the details that the route does not show.
 #[derive(Debug, Clone, Default)]
@@ -85,47 +96,12 @@ impl About {
 
     /// Takes the file's name and the chosen option from a request's fields.
     pub fn read_fields<'a>(&self, field: impl Fn(&str) -> &'a str) {
-        let yes_or_no = |name: &str| if field(name) == "yes" { "yes" } else { "no" };
-        let choice = match self.path().as_str() {
-            "/share/files/take-back" | "/api/v1/datasets/{id}/files" | "/api/v1/previews" => {
-                self.file(field("name"));
-                match (field("personal_data"), field("edition")) {
-                    ("yes" | "true", _) => "personal",
-                    (_, "") => "",
-                    _ => "edition",
-                }
-            }
-            "/share/files/current"
-            | "/api/v1/datasets/{id}/files/current"
-            | "/api/v1/datasets/{id}/files/kept" => {
-                self.file(field("name"));
-                ""
-            }
-            "/share/files/kept" => {
-                self.file(field("name"));
-                yes_or_no("is_kept")
-            }
-            "/share/files/share" if field("do") == "give-up" => "give-up",
-            "/share/federation/{deed}" if !field("motion").is_empty() => yes_or_no("for"),
-            "/share/links" => yes_or_no("is_on"),
-            "/share/went-back" | "/api/v1/resume"
-                if matches!(field("accept_loss"), "yes" | "true") =>
-            {
-                "accept-loss"
-            }
-            // In entries of releases up to 0.4.0, these forms only requested a withdrawal.
-            "/share/withdraw" | "/share/resume" => "done",
-            "/share/notes" => match field("deed") {
-                "delete" => "delete",
-                "pass" => "pass",
-                "own" => "own",
-                "open" => "publish",
-                "review" => "",
-                _ => "answer",
-            },
-            _ => "",
-        };
-        self.0.lock().details.choice = (!choice.is_empty()).then(|| choice.to_owned());
+        let path = self.path();
+        if ROUTES_WITH_FILE_NAME.contains(&path.as_str()) {
+            self.file(field("name"));
+        }
+        let choice = chosen_option(&path, field);
+        self.0.lock().details.choice = choice.map(str::to_owned);
     }
 
     /// Looks up the target's title, unless it is known. This must precede an action that removes
@@ -134,7 +110,7 @@ impl About {
         let is_wanted = |entry: &AuditEntry| entry.more.title.is_none() && target(entry).is_some();
         let Some(entry) = self.entry().filter(is_wanted) else { return };
         let app = app.clone();
-        let title = spawn_blocking(move || title(&app, &entry)).await;
+        let title = spawn_blocking(move || target_title(&app, &entry)).await;
         self.0.lock().details.title = title.ok().flatten();
     }
 
@@ -153,6 +129,41 @@ impl About {
     }
 }
 
+/// Returns which use of its route a request is, if the route has several.
+fn chosen_option<'a>(route: &str, field: impl Fn(&str) -> &'a str) -> Option<&'static str> {
+    let yes_or_no = |name: &str| if field(name) == "yes" { "yes" } else { "no" };
+    let is_set = |name: &str| matches!(field(name), "yes" | "true");
+
+    let option = match route {
+        "/share/files/take-back" | "/api/v1/datasets/{id}/files" | "/api/v1/previews" => {
+            if is_set("personal_data") {
+                "personal"
+            } else if field("edition").is_empty() {
+                return None;
+            } else {
+                "edition"
+            }
+        }
+        "/share/files/kept" => yes_or_no("is_kept"),
+        "/share/files/share" if field("do") == "give-up" => "give-up",
+        "/share/federation/{deed}" if !field("motion").is_empty() => yes_or_no("for"),
+        "/share/links" => yes_or_no("is_on"),
+        "/share/went-back" | "/api/v1/resume" if is_set("accept_loss") => "accept-loss",
+        // In entries of releases up to 0.4.0, these forms only requested a withdrawal.
+        "/share/withdraw" | "/share/resume" => "done",
+        "/share/notes" => match field("deed") {
+            "delete" => "delete",
+            "pass" => "pass",
+            "own" => "own",
+            "open" => "publish",
+            "review" => return None,
+            _ => "answer",
+        },
+        _ => return None,
+    };
+    Some(option)
+}
+
 /// Writes a request's entry when it is dropped.
 pub(super) struct PendingAuditEntry {
     log: AuditLog,
@@ -169,7 +180,7 @@ impl PendingAuditEntry {
     pub(super) fn set_result(&self, response: &Response) {
         let path = self.about.path();
         let location = response.headers().get(LOCATION).and_then(|value| value.to_str().ok());
-        if location.is_some_and(|location| is_sent_back(&path, location)) {
+        if location.is_some_and(|location| redirects_without_change(&path, location)) {
             self.about.changed_nothing();
         }
         let mut draft = self.about.0.lock();
@@ -195,19 +206,19 @@ impl Drop for PendingAuditEntry {
 }
 
 /// Returns whether the form at `path` redirects to `location` because it changed nothing.
-fn is_sent_back(path: &str, location: &str) -> bool {
+fn redirects_without_change(path: &str, location: &str) -> bool {
     let (url, fragment) = location.split_once('#').unwrap_or((location, ""));
     let query = url.split_once('?').map_or("", |(_, query)| query);
     let parameter = |name: &str| {
         let mut pairs = form_urlencoded::parse(query.as_bytes());
         pairs.find(|(key, _)| key == name).map(|(_, value)| value.into_owned())
     };
-    let is_not_done = match parameter("done") {
-        Some(done) => NOT_DONE.contains(&done.as_str()),
-        None => NEEDS_DONE.contains(&path),
+    let is_unchanged = match parameter("done") {
+        Some(outcome) => UNCHANGED_OUTCOMES.contains(&outcome.as_str()),
+        None => FORMS_REPORTING_SUCCESS.contains(&path),
     };
     let is_rejected_rule = path == "/share/replicas/rule" && fragment == "subject";
-    is_not_done || is_rejected_rule || parameter("fault").is_some()
+    is_unchanged || is_rejected_rule || parameter("fault").is_some()
 }
 
 /// Returns a page of the log, newest first, and the next page's cursor. Entries without a title get
@@ -220,13 +231,13 @@ pub fn read_log(
     let page = app.access.audit_log().read_entries(before, limit);
     let (mut entries, next) = page.map_err(|error| ApiError::internal(&error))?;
     for entry in entries.iter_mut().filter(|entry| entry.more.title.is_none()) {
-        entry.more.title = title(app, entry);
+        entry.more.title = target_title(app, entry);
     }
     Ok((entries, next))
 }
 
 /// Returns the present title of an entry's target. This reads the disk.
-fn title(app: &App, entry: &AuditEntry) -> Option<String> {
+fn target_title(app: &App, entry: &AuditEntry) -> Option<String> {
     let (kind, id) = target(entry)?;
     let index = &app.index;
     let title = match kind {
@@ -247,17 +258,7 @@ fn title(app: &App, entry: &AuditEntry) -> Option<String> {
             without_secrets(&app.scheduler.as_ref()?.sources().source(id).ok()?.address)
         }
         TargetKind::Specification => index.specification(id).ok()?.title.clone(),
-        TargetKind::Agency => {
-            let agency = index.agency_named(id).ok()?;
-            // An applicant's profile is not replicated yet.
-            let applications = app.council.as_ref().map(|council| council.report().applications);
-            let applicant =
-                applications.into_iter().flatten().find(|application| application.agency == agency);
-            match applicant {
-                Some(application) => application.name,
-                None => index.profile(&agency).ok()?.name,
-            }
-        }
+        TargetKind::Agency => agency_name(app, id)?,
         TargetKind::Motion => {
             let motions = app.council.as_ref()?.report().motions;
             motions.into_iter().find(|motion| motion.id.to_string().starts_with(id))?.name
@@ -267,6 +268,16 @@ fn title(app: &App, entry: &AuditEntry) -> Option<String> {
     Some(shortened(&title)).filter(|title| !title.is_empty())
 }
 
+fn agency_name(app: &App, id: &str) -> Option<String> {
+    let agency = app.index.agency_named(id).ok()?;
+    // An applicant's profile is not replicated yet.
+    let applications = app.council.as_ref().map_or_default(|council| council.report().applications);
+    match applications.into_iter().find(|application| application.agency == agency) {
+        Some(application) => Some(application.name),
+        None => Some(app.index.profile(&agency).ok()?.name),
+    }
+}
+
 fn shortened(name: &str) -> String {
     name.chars().filter(|c| !c.is_control()).take(ABOUT_CHARS_MAX).collect()
 }
@@ -274,16 +285,15 @@ fn shortened(name: &str) -> String {
 /// Shortens a name for the log, and removes the parts of a URL that may be secret: its query and
 /// its credentials.
 fn without_secrets(name: &str) -> String {
-    let name = name.split('?').next().unwrap_or_default();
-    let plain = match name.split_once("://") {
-        Some((scheme, rest)) => {
-            let end = rest.find('/').unwrap_or(rest.len());
-            let (host, path) = rest.split_at(end);
-            format!("{scheme}://{}{path}", host.rsplit('@').next().unwrap_or_default())
-        }
-        None => name.to_owned(),
+    let without_query = name.split('?').next().unwrap_or_default();
+    let Some((scheme, after_scheme)) = without_query.split_once("://") else {
+        return shortened(without_query);
     };
-    shortened(&plain)
+
+    let authority_end = after_scheme.find('/').unwrap_or(after_scheme.len());
+    let (authority, path) = after_scheme.split_at(authority_end);
+    let host_without_credentials = authority.rsplit('@').next().unwrap_or_default();
+    shortened(&format!("{scheme}://{host_without_credentials}{path}"))
 }
 
 #[cfg(test)]

@@ -20,7 +20,7 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, Method};
 use axum::middleware::Next;
 use axum::response::{IntoResponse as _, Response};
-use dela_core::identity::tokens::TokenHolder;
+use dela_core::identity::tokens::{DatasetToken, TokenHolder};
 use dela_protocol::api::{Deed, Role};
 use dela_protocol::time::Timestamp;
 
@@ -30,7 +30,7 @@ use super::dataset_token;
 use super::signed_in::signed_in_user;
 use crate::access::{ClientAddress, is_forwarded, lacks, without_port};
 use crate::app::App;
-use crate::error::{ApiError, Kind};
+use crate::error::{ApiError, ApiResult, Kind};
 use crate::paths;
 use crate::public_url::PublicAddress;
 use crate::request::writes::{self, DeclaredParameter};
@@ -39,12 +39,12 @@ use crate::request::{Parameters, shown};
 /// Middleware that rejects requests for an unknown host name. A request without `Host` is allowed,
 /// because browsers always send one.
 pub(crate) async fn check_host(State(app): State<App>, request: Request, next: Next) -> Response {
-    let named = request.uri().host().or_else(|| {
+    let requested_host = request.uri().host().or_else(|| {
         let host = request.headers().get(HOST)?;
         // A header that is not ASCII matches no configured name.
         Some(host.to_str().unwrap_or("?"))
     });
-    if let Some(host) = named
+    if let Some(host) = requested_host
         && !app.access.is_known_host(host)
     {
         let name = shown(without_port(host));
@@ -117,71 +117,116 @@ pub(crate) async fn authorise(
     mut request: Request,
     next: Next,
 ) -> Response {
-    let path = request.extensions().get::<MatchedPath>().map(|path| path.as_str().to_owned());
-    let path = path.unwrap_or_default();
-    let requirement = requirements.of(request.method(), &path);
-    let headers = request.headers();
-    let limited = requirement.and_then(|_| app.access.dataset_token(headers));
-    let holder = match (requirement, &limited) {
-        (_, Some(token)) => Some(TokenHolder { name: token.name.clone(), role: Role::Publish }),
-        (Some(_), None) => match app.access.authenticate(headers) {
-            Ok(holder) => Some(holder),
-            Err(refusal) => return refusal.into_response(),
-        },
-        // A sign-in is recorded under the new user, by its handler.
-        _ if path.starts_with("/share/sign-in/") => None,
-        _ if paths::is_audited_form(&path) => signed_in_user(&app, headers),
-        _ => None,
+    let route = request.extensions().get::<MatchedPath>().map(|path| path.as_str().to_owned());
+    let route = route.unwrap_or_default();
+    let requirement = requirements.of(request.method(), &route);
+    let caller = match Caller::identify(&app, request.headers(), &route, requirement) {
+        Ok(caller) => caller,
+        Err(refusal) => return refusal.into_response(),
     };
 
-    let about = About::default();
-    request.extensions_mut().insert(about.clone());
+    let audit = About::default();
+    request.extensions_mut().insert(audit.clone());
     let (mut parts, body) = request.into_parts();
-    let named = RawPathParams::from_request_parts(&mut parts, &app).await;
-    let named: Vec<&str> = named.iter().flatten().map(|(_, value)| value).collect();
+    let path_parameters = RawPathParams::from_request_parts(&mut parts, &app).await;
+    let segments: Vec<&str> = path_parameters.iter().flatten().map(|(_, value)| value).collect();
+
+    // The entry is opened before the checks, so that a refused change is recorded too.
     let mut audit_entry = None;
     if !parts.method.is_safe()
-        && let Some(holder) = holder.as_ref()
+        && let Some(user) = caller.name()
     {
-        let deed = Deed {
-            number: 0,
-            at: Timestamp::default(),
-            who: holder.name.clone(),
-            method: parts.method.to_string(),
-            path: path.clone(),
-            about: Some(named.join(" ")),
-            dry_run: requirement.is_some_and(|required| required.has_dry_run && is_dry_run(&parts)),
-            status: None,
-        };
-        audit_entry = Some(PendingAuditEntry::new(&app, &about, deed));
-        about.read_parameters(parts.uri.query().unwrap_or_default());
-        about.find_title(&app).await;
+        let deed = unfinished_deed(user, &parts, &route, &segments, requirement);
+        audit_entry = Some(PendingAuditEntry::new(&app, &audit, deed));
+        audit.read_parameters(parts.uri.query().unwrap_or_default());
+        audit.find_title(&app).await;
     }
 
-    let permitted = match (&limited, holder, requirement) {
-        (Some(token), ..) => {
-            let first = named.first().copied().unwrap_or_default();
-            Box::pin(dataset_token::authorise(&app, token, &parts, &path, first)).await
+    let mut permitted = match (&caller, requirement) {
+        (Caller::DatasetToken(token), _) => {
+            let dataset = segments.first().copied().unwrap_or_default();
+            Box::pin(dataset_token::authorise(&app, token, &parts, &route, dataset)).await
         }
-        (None, Some(holder), Some(route)) if holder.role < route.role => {
-            Err(lacks(&holder, route.role))
+        (Caller::User(holder), Some(required)) if holder.role < required.role => {
+            Err(lacks(holder, required.role))
         }
         _ => Ok(()),
     };
-    let checked = permitted.and_then(|()| match requirement {
-        Some(route) if !parts.method.is_safe() => writes::check(&parts, &route.parameters),
-        _ => Ok(()),
-    });
-    let response = match checked {
+    if permitted.is_ok()
+        && !parts.method.is_safe()
+        && let Some(required) = requirement
+    {
+        permitted = writes::check(&parts, &required.parameters);
+    }
+
+    let response = match permitted {
         Ok(()) => next.run(Request::from_parts(parts, body)).await,
         Err(refusal) => refusal.into_response(),
     };
     if let Some(audit_entry) = audit_entry {
         audit_entry.set_result(&response);
         // A new target has a title only now.
-        about.find_title(&app).await;
+        audit.find_title(&app).await;
     }
     response
+}
+
+/// The sender of a request, as far as its route needs to know.
+enum Caller {
+    Anonymous,
+    User(TokenHolder),
+    DatasetToken(DatasetToken),
+}
+
+impl Caller {
+    /// Fails if the route needs a token, and the request has no valid one.
+    fn identify(
+        app: &App,
+        headers: &HeaderMap,
+        route: &str,
+        requirement: Option<&RouteRequirement>,
+    ) -> ApiResult<Self> {
+        if requirement.is_some() {
+            return match app.access.dataset_token(headers) {
+                Some(token) => Ok(Self::DatasetToken(token)),
+                None => app.access.authenticate(headers).map(Self::User),
+            };
+        }
+
+        // A sign-in is recorded under the new user, by its handler.
+        let is_audited = !route.starts_with("/share/sign-in/") && paths::is_audited_form(route);
+        let user = if is_audited { signed_in_user(app, headers) } else { None };
+        Ok(user.map_or(Self::Anonymous, Self::User))
+    }
+
+    /// Returns the name for the audit log.
+    fn name(&self) -> Option<&str> {
+        match self {
+            Self::Anonymous => None,
+            Self::User(holder) => Some(&holder.name),
+            Self::DatasetToken(token) => Some(&token.name),
+        }
+    }
+}
+
+/// Returns the audit entry of a request. It gets its number, time and status when it is written.
+fn unfinished_deed(
+    user: &str,
+    request: &Parts,
+    route: &str,
+    segments: &[&str],
+    requirement: Option<&RouteRequirement>,
+) -> Deed {
+    Deed {
+        number: 0,
+        at: Timestamp::default(),
+        who: user.to_owned(),
+        method: request.method.to_string(),
+        path: route.to_owned(),
+        about: Some(segments.join(" ")),
+        dry_run: requirement.is_some_and(|required| required.has_dry_run && is_dry_run(request)),
+        status: None,
+    }
 }
 
 fn is_dry_run(parts: &Parts) -> bool {

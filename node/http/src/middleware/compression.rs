@@ -39,12 +39,11 @@ pub(crate) async fn mark_public_text(mut request: Request, next: Next) -> Respon
 
     let mut response = next.run(request).await;
     let header = |name| response.headers().get(name).and_then(|value| value.to_str().ok());
+    // The size of a compressed private page could reveal a secret in it.
     let is_private = header(CACHE_CONTROL) == Some("no-store");
-    if is_plain_read
-        && !is_private
-        && header(ACCEPT_RANGES) != Some("bytes")
-        && header(CONTENT_TYPE).is_some_and(is_text)
-    {
+    let has_ranges = header(ACCEPT_RANGES) == Some("bytes");
+    let is_public_text = !is_private && header(CONTENT_TYPE).is_some_and(is_text);
+    if is_plain_read && is_public_text && !has_ranges {
         response.extensions_mut().insert(Compressible);
     }
     response
@@ -53,7 +52,7 @@ pub(crate) async fn mark_public_text(mut request: Request, next: Next) -> Respon
 /// Middleware that tells caches apart the compressed and the plain form of a response. A strong entity
 /// tag promises the same bytes, so the compressed form gets a weak one (RFC 9110, section 8.8.3).
 pub(crate) async fn adjust_validators(request: Request, next: Next) -> Response {
-    let held: Vec<_> = request.headers().get_all(IF_NONE_MATCH).iter().cloned().collect();
+    let client_tags: Vec<_> = request.headers().get_all(IF_NONE_MATCH).iter().cloned().collect();
     let mut response = next.run(request).await;
     let is_not_modified = response.status() == StatusCode::NOT_MODIFIED;
     let headers = response.headers_mut();
@@ -62,12 +61,14 @@ pub(crate) async fn adjust_validators(request: Request, next: Next) -> Response 
     if is_not_modified && headers.get(ACCEPT_RANGES).is_none_or(|unit| unit != "bytes") {
         headers.append(VARY, HeaderValue::from(ACCEPT_ENCODING));
     }
-    if let Some(weak) = headers.get(ETAG).and_then(weakened) {
+    if let Some(weak_tag) = headers.get(ETAG).and_then(weakened) {
         // Status 304 must name the copy that the client has, in the form that it was sent with.
-        let is_held =
-            held.iter().filter_map(|tags| tags.to_str().ok()).any(|tags| tags.contains(&weak));
-        if headers.contains_key(CONTENT_ENCODING) || (is_not_modified && is_held) {
-            set_header(&mut response, ETAG, &weak);
+        let client_has_weak_tag = client_tags
+            .iter()
+            .filter_map(|tags| tags.to_str().ok())
+            .any(|tags| tags.contains(&weak_tag));
+        if headers.contains_key(CONTENT_ENCODING) || (is_not_modified && client_has_weak_tag) {
+            set_header(&mut response, ETAG, &weak_tag);
         }
     }
     response

@@ -17,13 +17,13 @@ const UPLOAD_ROUTE: &str = "/api/v1/datasets/{id}/files";
 /// The parameters that neither change the rules of a file nor override its checks.
 const PARAMETERS: [&str; 7] = ["name", "part_of", "period", "guard", "ask", "dry_run", "language"];
 
-/// Checks a request for `route`, whose first variable segment is `named`.
+/// Checks a request for `route`, whose first variable segment is `dataset_name`.
 pub(super) async fn authorise(
     app: &App,
     token: &DatasetToken,
     request: &Parts,
     route: &str,
-    named: &str,
+    dataset_name: &str,
 ) -> ApiResult<()> {
     if request.method != Method::POST || route != UPLOAD_ROUTE {
         return Err(only_for_dataset(token));
@@ -41,6 +41,6 @@ pub(super) async fn authorise(
         return Err(ApiError::new(Kind::Forbidden, detail, hint));
     }
 
-    let dataset = app.publisher.own_dataset(named.parse::<DatasetName>()?).await?;
+    let dataset = app.publisher.own_dataset(dataset_name.parse::<DatasetName>()?).await?;
     if dataset == token.dataset { Ok(()) } else { Err(only_for_dataset(token)) }
 }

@@ -68,12 +68,12 @@ fn with_whole_hashes(app: &App, dataset: &DatasetName, uri: &Uri) -> ApiResult<U
     let file = file.map(|(_, value)| value);
 
     // A parameter is looked up once, however often it is repeated. The handler refuses repetitions.
-    let mut remaining = PARAMETERS.to_vec();
+    let mut unexpanded = PARAMETERS.to_vec();
     let mut query = Vec::new();
     for pair in uri.query().unwrap_or_default().split('&') {
         match form_urlencoded::parse(pair.as_bytes()).next() {
-            Some((name, digits)) if is_prefix(&name, &digits) && remaining.contains(&&*name) => {
-                remaining.retain(|parameter| *parameter != name);
+            Some((name, digits)) if is_prefix(&name, &digits) && unexpanded.contains(&&*name) => {
+                unexpanded.retain(|parameter| *parameter != name);
                 let hash = only_edition(app, dataset, file.as_deref(), &digits)?;
                 query.push(format!("{name}={hash}"));
             }
@@ -91,9 +91,10 @@ fn only_edition(
     file: Option<&str>,
     digits: &str,
 ) -> ApiResult<FileId> {
-    let mut found = app.index.editions_with_prefix(dataset, file, &digits.to_ascii_lowercase())?;
-    let first = found.pop_first().ok_or(TableError::NoEdition)?;
-    if !found.is_empty() {
+    let mut editions =
+        app.index.editions_with_prefix(dataset, file, &digits.to_ascii_lowercase())?;
+    let first = editions.pop_first().ok_or(TableError::NoEdition)?;
+    if !editions.is_empty() {
         let detail = format!("several editions begin with {digits}");
         return Err(ApiError::new(Kind::Ambiguous, detail, "give more digits of the hash"));
     }

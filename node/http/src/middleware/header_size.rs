@@ -23,7 +23,9 @@ pub(crate) fn omit_long_links(mut response: Response) -> Response {
     let is_json = headers
         .get(CONTENT_TYPE)
         .is_some_and(|value| value.as_bytes().starts_with(b"application/json"));
-    links.pop_if(|longest| is_json || !longest.as_bytes().ends_with(b"rel=\"next\""));
+    // The longest link goes, unless it is the only way to the next page. JSON has that in its body.
+    let is_next_link = |link: &axum::http::HeaderValue| link.as_bytes().ends_with(b"rel=\"next\"");
+    links.pop_if(|longest| is_json || !is_next_link(longest));
     headers.remove(LINK);
     for link in links {
         headers.append(LINK, link);

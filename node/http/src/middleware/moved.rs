@@ -23,7 +23,7 @@ const PATHS: [(&str, &str); 6] = [
 ];
 
 /// Splits a path and query around the dataset's id.
-fn split(url: &str) -> Option<[&str; 3]> {
+fn split_around_id(url: &str) -> Option<[&str; 3]> {
     PATHS.into_iter().find_map(|(before, required)| {
         let rest = url.strip_prefix(before)?;
         let (id, after) = rest.split_at(rest.find(['/', '.', '?']).unwrap_or(rest.len()));
@@ -35,13 +35,15 @@ fn split(url: &str) -> Option<[&str; 3]> {
 /// the successor instead, because released clients follow no redirects.
 async fn moved_specification(app: &App, url: &str) -> Option<String> {
     let rest = url.strip_prefix("/specification/")?;
-    let (name, after) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
+    let (name, suffix) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
     if !name.bytes().all(|byte| byte.is_ascii_hexdigit()) {
         return None;
     }
     // The page itself reports a failure.
     let id = app.specification(name).await.ok()?.id.to_string();
-    (!id.starts_with(&name.to_ascii_lowercase())).then(|| format!("/specification/{id}{after}"))
+    // The id of a moved specification resolves to its successor, which has another id.
+    let has_moved = !id.starts_with(&name.to_ascii_lowercase());
+    has_moved.then(|| format!("/specification/{id}{suffix}"))
 }
 
 /// Middleware that replaces "not found" and "gone" by a redirect, if the dataset has moved.
@@ -59,7 +61,8 @@ pub(crate) async fn redirect(State(app): State<App>, request: Request, next: Nex
     if !matches!(response.status(), StatusCode::NOT_FOUND | StatusCode::GONE) {
         return response;
     }
-    let Some([before, id, after]) = url.as_ref().and_then(|url| split(url.as_str())) else {
+    let Some([before, id, after]) = url.as_ref().and_then(|url| split_around_id(url.as_str()))
+    else {
         return response;
     };
     let Ok(name) = id.parse() else { return response };

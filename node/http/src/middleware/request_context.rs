@@ -52,11 +52,7 @@ pub(crate) async fn limit_per_client(
 
     let headers = request.headers();
     if headers.get_all(HOST).iter().count() > 1 {
-        return ApiError::bad_request(
-            "the request has more than one Host header",
-            "send `Host` once",
-        )
-        .into_response();
+        return repeated_host_error().into_response();
     }
 
     let has_token =
@@ -67,13 +63,7 @@ pub(crate) async fn limit_per_client(
 
     let (mut parts, body) = request.into_parts();
     if !has_token && needs_csrf_check(&parts) && !is_same_origin(&mut parts, &app).await {
-        return ApiError::new(
-            Kind::Forbidden,
-            "cross-site requests that can change data are not allowed",
-            "other sites can only read open data; to publish, use the node's web UI, `dela`, or \
-             the API with a token",
-        )
-        .into_response();
+        return cross_site_error().into_response();
     }
     let request = Request::from_parts(parts, body);
 
@@ -91,21 +81,19 @@ pub(crate) async fn limit_per_client(
 
     // The body's memory is reserved until the response starts, by which time the body has been
     // processed.
-    let held = Arc::new(Mutex::new(None));
-    let is_file = is_of_agency && paths::takes_files(request.uri().path());
+    let body_permit = Arc::new(Mutex::new(None));
     let request = if request.body().is_end_stream() {
         request
     } else {
-        let context = context.clone();
-        let activity = activity.clone();
         // An uploaded file is streamed to the disk, so it reserves no memory.
-        let held = (!is_file).then(|| Arc::clone(&held));
-        request.map(|body| metered_body(body, context, held, activity))
+        let is_upload = is_of_agency && paths::takes_files(request.uri().path());
+        let permit = if is_upload { None } else { Some(Arc::clone(&body_permit)) };
+        request.map(|body| metered_body(body, context.clone(), permit, activity.clone()))
     };
 
     let working = activity.as_ref().map(Activity::work);
     let response = context.clone().serve(next.run(request)).await;
-    drop((working, held));
+    drop((working, body_permit));
     let response = metered_response(response, &context);
 
     let is_paced = response.extensions().get::<Paced>().is_some();
@@ -113,6 +101,19 @@ pub(crate) async fn limit_per_client(
         return response.map(|body| Body::new(GuardedBody { body, _guard: activity.pace() }));
     }
     response
+}
+
+fn repeated_host_error() -> ApiError {
+    ApiError::bad_request("the request has more than one Host header", "send `Host` once")
+}
+
+fn cross_site_error() -> ApiError {
+    ApiError::new(
+        Kind::Forbidden,
+        "cross-site requests that can change data are not allowed",
+        "other sites can only read open data; to publish, use the node's web UI, `dela`, or the \
+         API with a token",
+    )
 }
 
 /// Returns whether a request needs the CSRF check, because it may change data or make the node read
@@ -140,40 +141,45 @@ type BodyPermit = Arc<Mutex<Option<Permit>>>;
 fn metered_body(
     body: Body,
     context: RequestContext,
-    held: Option<BodyPermit>,
+    body_permit: Option<BodyPermit>,
     activity: Option<Arc<Activity>>,
 ) -> Body {
-    let pieces = body.into_data_stream().map_err(BodyError::from);
-    let metered = futures::stream::try_unfold(Box::pin(pieces), move |mut pieces| {
+    let chunks = body.into_data_stream().map_err(BodyError::from);
+    let metered = futures::stream::try_unfold(Box::pin(chunks), move |mut chunks| {
         let context = context.clone();
-        let held = held.clone();
+        let body_permit = body_permit.clone();
         let activity = activity.clone();
         async move {
             let waiting = activity.as_ref().map(Activity::wait);
-            let next = tokio::time::timeout(CHUNK_TIMEOUT, pieces.next()).await;
+            let next = tokio::time::timeout(CHUNK_TIMEOUT, chunks.next()).await;
             drop(waiting);
-            let Some(piece) = next.map_err(|_| BodyError::Slow)? else {
+            let Some(chunk) = next.map_err(|_| BodyError::Slow)? else {
                 return Ok::<_, BodyError>(None);
             };
-            let piece: Bytes = piece?;
+            let chunk: Bytes = chunk?;
 
-            let Some(held) = held else { return Ok(Some((piece, pieces))) };
-            let request_memory = &context.limits.request_memory;
-            let permit = request_memory
-                .take(context.client, kibibytes(piece.len()))
-                .ok_or(BodyError::NoRoom)?;
-            // The permits are merged, so that the whole body stays counted for as long as `held`
-            // lives.
-            let mut held = held.lock();
-            match held.as_mut() {
-                Some(held) => held.merge(permit),
-                None => *held = Some(permit),
+            if let Some(body_permit) = body_permit {
+                reserve_memory(&context, &body_permit, chunk.len())?;
             }
-            drop(held);
-            Ok(Some((piece, pieces)))
+            Ok(Some((chunk, chunks)))
         }
     });
     Body::from_stream(metered)
+}
+
+/// Counts a chunk against the client's memory limit, for as long as `body_permit` lives.
+fn reserve_memory(
+    context: &RequestContext,
+    body_permit: &BodyPermit,
+    bytes: usize,
+) -> Result<(), BodyError> {
+    let chunk_permit = context.limits.request_memory.take(context.client, kibibytes(bytes));
+    let chunk_permit = chunk_permit.ok_or(BodyError::NoRoom)?;
+    match &mut *body_permit.lock() {
+        Some(earlier_chunks) => earlier_chunks.merge(chunk_permit),
+        empty => *empty = Some(chunk_permit),
+    }
+    Ok(())
 }
 
 /// Counts a large response against the memory limit until it is sent, or replaces it with status

@@ -29,8 +29,8 @@ pub(crate) async fn trace(State(app): State<App>, mut request: Request, next: Ne
         _ => "other".to_owned(),
     };
 
-    let value = HeaderValue::from(number);
-    request.headers_mut().insert(X_REQUEST_ID, value.clone());
+    let request_id = HeaderValue::from(number);
+    request.headers_mut().insert(X_REQUEST_ID, request_id.clone());
     let span = tracing::debug_span!("request", request.id = number, %method, %path);
 
     let begun = Instant::now();
@@ -42,6 +42,6 @@ pub(crate) async fn trace(State(app): State<App>, mut request: Request, next: Ne
         tracing::debug!(status, duration_ms = took.as_secs_f64() * 1e3, "handled a request");
     });
     app.metrics.answered(&method, &path, status, took);
-    response.headers_mut().insert(X_REQUEST_ID, value);
+    response.headers_mut().insert(X_REQUEST_ID, request_id);
     response
 }

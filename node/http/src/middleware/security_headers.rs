@@ -2,7 +2,7 @@
 //! against framing and content sniffing.
 
 use axum::extract::{Request, State};
-use axum::http::{HeaderMap, HeaderName, HeaderValue, header};
+use axum::http::{HeaderMap, HeaderValue, header};
 use axum::middleware::Next;
 use axum::response::Response;
 
@@ -42,48 +42,51 @@ pub async fn set(State(app): State<App>, mut request: Request, next: Next) -> Re
         request.headers_mut().remove(header::COOKIE);
         request.headers_mut().remove(header::AUTHORIZATION);
     }
-    let is_shared = paths::is_admin_path(request.uri().path());
-    // These URLs carry one-time codes.
-    let has_code = request.uri().path().starts_with("/share/sign-in/");
+    let is_admin_page = paths::is_admin_path(request.uri().path());
+    let has_one_time_code = request.uri().path().starts_with("/share/sign-in/");
     let query = request.uri().query().unwrap_or_default();
     let depends_on_sender = names_streets(query);
-    let has_streets = asks_for_streets(query, request.headers());
+    let has_map_tiles = asks_for_streets(query, request.headers());
     let mut response = next.run(request).await;
-    let is_shared = is_shared || response.extensions().get::<PrivatePage>().is_some();
 
+    let is_private = is_admin_page || response.extensions().get::<PrivatePage>().is_some();
+    let referrer_policy = if is_private {
+        // Their forms need an `Origin` header, and under `no-referrer` a browser sends `Origin: null`.
+        if has_one_time_code { "strict-origin" } else { "same-origin" }
+    } else if has_map_tiles {
+        // The tile policy of OpenStreetMap requires a referrer. It names the site, and not the page.
+        "strict-origin"
+    } else {
+        "no-referrer"
+    };
     // A shared HTML file is not a page of this site, and keeps its stricter policy.
     let is_page =
         is_html(&response) && !response.headers().contains_key(header::CONTENT_SECURITY_POLICY);
+
     let headers = response.headers_mut();
     if depends_on_sender {
         headers.append(header::VARY, HeaderValue::from_static("sec-fetch-site"));
     }
-    let mut set = |name: HeaderName, value: &'static str| {
-        headers.insert(name, HeaderValue::from_static(value));
-    };
-    set(header::X_CONTENT_TYPE_OPTIONS, "nosniff");
-    set(header::REFERRER_POLICY, "no-referrer");
-    if is_shared {
-        // Their forms need an `Origin` header, and under `no-referrer` a browser sends `Origin: null`.
-        set(header::REFERRER_POLICY, if has_code { "strict-origin" } else { "same-origin" });
-    } else if has_streets {
-        // The tile policy of OpenStreetMap requires a referrer. It names the site, and not the page.
-        set(header::REFERRER_POLICY, "strict-origin");
-    }
+    headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
+    headers.insert(header::REFERRER_POLICY, HeaderValue::from_static(referrer_policy));
     if is_page {
-        let mut policy = CONTENT_SECURITY_POLICY.to_owned();
         if !is_embed {
-            set(header::X_FRAME_OPTIONS, "DENY");
-            policy.push_str("; frame-ancestors 'none'");
+            headers.insert(header::X_FRAME_OPTIONS, HeaderValue::from_static("DENY"));
         }
-        // The origin of the tiles was validated when it was set.
-        if has_streets && let Some(tiles) = app.current_site().tiles() {
-            policy =
-                policy.replace("img-src 'self'", &format!("img-src 'self' {}", tiles.origin()));
-        }
-        let policy = HeaderValue::from_str(&policy)
-            .unwrap_or(HeaderValue::from_static("default-src 'none'"));
-        headers.insert(header::CONTENT_SECURITY_POLICY, policy);
+        headers.insert(header::CONTENT_SECURITY_POLICY, page_policy(&app, is_embed, has_map_tiles));
     }
     response
+}
+
+/// Returns the content security policy of a page.
+fn page_policy(app: &App, is_embed: bool, has_map_tiles: bool) -> HeaderValue {
+    let mut policy = CONTENT_SECURITY_POLICY.to_owned();
+    if !is_embed {
+        policy.push_str("; frame-ancestors 'none'");
+    }
+    // The origin of the tiles was validated when it was set.
+    if has_map_tiles && let Some(tiles) = app.current_site().tiles() {
+        policy = policy.replace("img-src 'self'", &format!("img-src 'self' {}", tiles.origin()));
+    }
+    HeaderValue::from_str(&policy).unwrap_or(HeaderValue::from_static("default-src 'none'"))
 }

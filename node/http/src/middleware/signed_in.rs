@@ -40,10 +40,10 @@ pub fn users(app: &App) -> Users<'_> {
 }
 
 /// Ends a user's sessions and tokens, and names them in the request's audit entry.
-pub fn end_access(app: &App, name: &str, about: &About) -> ApiResult<UserAccess> {
+pub fn end_access(app: &App, name: &str, audit: &About) -> ApiResult<UserAccess> {
     let user = users(app).find(name)?;
-    about.set_target(&user.who);
-    users(app).end(user).inspect(|ended| about.revoked(&ended.tokens))
+    audit.set_target(&user.who);
+    users(app).end(user).inspect(|ended| audit.revoked(&ended.tokens))
 }
 
 /// Returns the value of a cookie.

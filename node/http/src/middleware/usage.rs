@@ -99,22 +99,27 @@ impl Visitor {
             .into_iter()
             .filter_map(header)
             .any(|purpose| purpose.contains("prefetch"));
-        let name = header(USER_AGENT.as_str()).unwrap_or_default();
-        let lower = name.to_ascii_lowercase();
-        let is_robot = CRAWLERS.iter().any(|part| lower.contains(part)) || name.starts_with(NODE);
-        match name.starts_with(BROWSER) {
-            _ if *method == Method::HEAD || is_prefetch || is_robot => Self::Uncounted,
-            true if headers.contains_key(TYPING) => Self::Typing,
-            true => Self::Person,
-            false => Self::Program,
+        let user_agent = header(USER_AGENT.as_str()).unwrap_or_default();
+        let lower_case = user_agent.to_ascii_lowercase();
+        let is_robot =
+            CRAWLERS.iter().any(|word| lower_case.contains(word)) || user_agent.starts_with(NODE);
+
+        if *method == Method::HEAD || is_prefetch || is_robot {
+            Self::Uncounted
+        } else if !user_agent.starts_with(BROWSER) {
+            Self::Program
+        } else if headers.contains_key(TYPING) {
+            Self::Typing
+        } else {
+            Self::Person
         }
     }
 }
 
 /// Middleware that counts the use that a handler has recorded.
 pub async fn count(State(app): State<App>, request: Request, next: Next) -> Response {
-    let kind = Visitor::of(request.method(), request.headers());
-    if kind == Visitor::Uncounted {
+    let visitor = Visitor::of(request.method(), request.headers());
+    if visitor == Visitor::Uncounted {
         return next.run(request).await;
     }
     let Some(counter) = app.usage_counter.clone() else {
@@ -126,21 +131,24 @@ pub async fn count(State(app): State<App>, request: Request, next: Next) -> Resp
     if !matches!(response.status(), StatusCode::OK | StatusCode::PARTIAL_CONTENT) {
         return response;
     }
+
+    // The agency's own staff are not counted.
     let client = RequestContext::here().map(|context| context.client);
-    let (Some(used), Some(Client::Network(visitor))) = (recorder.0.get(), client) else {
+    let (Some(used), Some(Client::Network(address))) = (recorder.0.get(), client) else {
         return response;
     };
 
     match used {
         // A dataset's page view counts only for a browser.
-        Use::Of(_, UsageKind::Opened) if kind == Visitor::Program => {}
-        Use::Of(dataset, way) => {
-            if counter.used(*dataset, *way, visitor, now()) {
-                app.metrics.used(way.name());
+        Use::Of(_, UsageKind::Opened) if visitor == Visitor::Program => {}
+        Use::Of(dataset, usage_kind) => {
+            let is_counted = counter.used(*dataset, *usage_kind, address, now());
+            if is_counted {
+                app.metrics.used(usage_kind.name());
             }
         }
-        Use::FailedSearch(words) if kind == Visitor::Person => {
-            counter.searched_in_vain(words, visitor, now());
+        Use::FailedSearch(words) if visitor == Visitor::Person => {
+            counter.searched_in_vain(words, address, now());
         }
         Use::FailedSearch(_) => {}
     }

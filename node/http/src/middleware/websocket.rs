@@ -42,7 +42,7 @@ pub(crate) async fn accept_peers(
     let response = if is_browser { None } else { handshake.receive_request(&request).ok() };
     let upgrade = request.extensions_mut().remove::<OnUpgrade>();
     let peer = request.extensions_mut().remove::<ConnectInfo<Peer>>();
-    let (Some(calls), Some(response), Some(upgrade), Some(ConnectInfo(peer))) =
+    let (Some(inbound_peers), Some(response), Some(upgrade), Some(ConnectInfo(peer))) =
         (app.inbound_peers.clone(), response, upgrade, peer)
     else {
         let hint = "to follow changes, use /api/v1/events";
@@ -51,14 +51,16 @@ pub(crate) async fn accept_peers(
     };
 
     let proxies = app.access.proxies();
-    let from = forwarded_client_ip(peer.remote.address.ip(), request.headers(), proxies);
-    let from = Some(from.to_canonical()).filter(|from| !is_trusted_proxy(*from, proxies));
+    let client_ip =
+        forwarded_client_ip(peer.remote.address.ip(), request.headers(), proxies).to_canonical();
+    // A proxy's own address says nothing about the peer.
+    let from = if is_trusted_proxy(client_ip, proxies) { None } else { Some(client_ip) };
     tokio::spawn(async move {
         let _working = peer.activity.work();
         // The upgrade fails if the client has disconnected.
         let Ok(upgraded) = upgrade.await else { return };
         let (stream, pipe) = tokio::io::duplex(PIPE_BYTES);
-        if calls.send(Call { from, stream }).await.is_ok()
+        if inbound_peers.send(Call { from, stream }).await.is_ok()
             && let Err(error) = relay(handshake, upgraded, pipe).await
         {
             tracing::debug!(%error, "a peer's WebSocket closed");

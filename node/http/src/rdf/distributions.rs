@@ -20,33 +20,33 @@ pub(crate) fn shared_with(
 }
 
 /// Returns the URL of a file at this node, which is the same for all its editions.
-pub fn address(here: &PublicAddress, dataset: &EntityId, file: &DataFile) -> String {
-    files::url(&here.of(""), dataset, file)
+pub fn address(base_url: &PublicAddress, dataset: &EntityId, file: &DataFile) -> String {
+    files::url(&base_url.of(""), dataset, file)
 }
 
 /// Returns an agency's descriptions with their shared files, for data portals. Notes are left out,
 /// because a portal would treat them as data services.
 pub(crate) fn descriptions(
     index: &Index,
-    here: &PublicAddress,
+    base_url: &PublicAddress,
     agency: &AgencyId,
 ) -> Result<Vec<Description>, IndexError> {
-    let (mut all, shared) = dela_core::site::national::entries(index, agency)?;
-    for (description, shared) in all.iter_mut().zip(&shared) {
+    let (mut descriptions, shared) = dela_core::site::national::entries(index, agency)?;
+    for (description, shared) in descriptions.iter_mut().zip(&shared) {
         let dataset = EntityId::of(agency, description.iri());
-        files::add(description, shared, &here.of(""), &dataset);
+        files::add(description, shared, &base_url.of(""), &dataset);
     }
-    Ok(all)
+    Ok(descriptions)
 }
 
 /// Adds an entry's shared files to its description.
 pub(crate) fn add_files(
     index: &Index,
-    here: &PublicAddress,
+    base_url: &PublicAddress,
     agency: &AgencyId,
     description: &mut Description,
 ) -> Result<(), IndexError> {
     let (dataset, files) = shared_with(index, agency, description.iri())?;
-    files::add(description, &files, &here.of(""), &dataset);
+    files::add(description, &files, &base_url.of(""), &dataset);
     Ok(())
 }

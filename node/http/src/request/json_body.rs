@@ -40,8 +40,10 @@ pub fn json<T: DeserializeOwned>(bytes: &[u8]) -> ApiResult<T> {
     // PowerShell and Notepad begin a file with a byte order mark.
     let bytes = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(bytes);
     // serde would also accept an array for a struct, and give its missing fields their defaults.
-    let first = bytes.trim_ascii_start().first();
-    if first.is_some_and(|first| b"[\"0123456789-tfn".contains(first)) {
+    let first_byte = bytes.trim_ascii_start().first();
+    let starts_other_json_value =
+        first_byte.is_some_and(|byte| b"[\"0123456789-tfn".contains(byte));
+    if starts_other_json_value {
         return Err(ApiError::new(
             Kind::BadContent,
             "the request body is not a JSON object",
@@ -51,8 +53,8 @@ pub fn json<T: DeserializeOwned>(bytes: &[u8]) -> ApiResult<T> {
 
     let mut reader = serde_json::Deserializer::from_slice(bytes);
     let value = serde_path_to_error::deserialize(&mut reader)
-        .map_err(|error| explain(&error.path().to_string(), error.inner()))?;
-    reader.end().map_err(|error| explain("", &error))?;
+        .map_err(|error| parse_error(&error.path().to_string(), error.inner()))?;
+    reader.end().map_err(|error| parse_error("", &error))?;
     Ok(value)
 }
 
@@ -67,11 +69,12 @@ pub(crate) fn is_plain_object(bytes: &[u8]) -> bool {
         let has_json_ld_keyword = text.contains("\"@");
         return begins_with_key && !has_json_ld_keyword;
     };
-    !fields.keys().any(|name| name.starts_with('@') || name.contains(':'))
+    let is_json_ld_key = |name: &String| name.starts_with('@') || name.contains(':');
+    !fields.keys().any(is_json_ld_key)
 }
 
 /// `path` leads to the value that could not be read, such as `distribution[0].format`.
-fn explain(path: &str, error: &serde_json::Error) -> ApiError {
+fn parse_error(path: &str, error: &serde_json::Error) -> ApiError {
     let line = u64::try_from(error.line()).ok();
     let reason = error.to_string();
     if !error.is_data() {
@@ -87,18 +90,23 @@ fn explain(path: &str, error: &serde_json::Error) -> ApiError {
     } else {
         format!("invalid JSON in the field `{}`: {reason}", shown(path))
     };
-    let hint = if is_unknown_field { None } else { right_value(path, &reason) };
+    let hint = if is_unknown_field { None } else { example_hint(path, &reason) };
     ApiError::new(Kind::BadContent, detail, hint.as_deref().unwrap_or(HINT_API)).at_line(line)
 }
 
-fn right_value(path: &str, reason: &str) -> Option<String> {
-    let missing = reason.strip_prefix("missing field `").and_then(|rest| rest.split('`').next());
-    let outermost = path.split(['.', '[']).next().filter(|name| !name.is_empty()).or(missing)?;
-    let by_name = EXAMPLES.iter().find(|(name, _)| *name == outermost);
-    let by_type = || {
-        let (_, value) = EXAMPLES_BY_TYPE.iter().find(|(expected, _)| reason.contains(expected))?;
-        Some((path, *value))
+/// Returns a hint with a valid value for the field at `path`, chosen by its name or else by its type.
+fn example_hint(path: &str, reason: &str) -> Option<String> {
+    let top_level_field = match path.split(['.', '[']).next() {
+        Some(name) if !name.is_empty() => name,
+        // The path of a missing field is empty, so its name comes from serde's message.
+        _ => reason.strip_prefix("missing field `")?.split('`').next()?,
     };
-    let (name, value) = by_name.copied().or_else(by_type)?;
-    Some(format!("a right value for `{}` is {value}", shown(name)))
+
+    let hint =
+        |name: &str, example: &str| format!("a right value for `{}` is {example}", shown(name));
+    if let Some((name, example)) = EXAMPLES.iter().find(|(name, _)| *name == top_level_field) {
+        return Some(hint(name, example));
+    }
+    let (_, example) = EXAMPLES_BY_TYPE.iter().find(|(expected, _)| reason.contains(expected))?;
+    Some(hint(path, example))
 }

@@ -77,19 +77,10 @@ pub fn filters(parameters: &mut Parameters) -> ApiResult<SearchRequest> {
             values = values.iter().map(|word| word.to_lowercase()).collect();
         }
         for value in &values {
-            // These filters have a fixed set of values, so any other value is an error.
-            match term {
-                Term::Kind => word("kind", value, &KINDS).map(|_| ())?,
-                Term::Quality => {
-                    let ratings = Rating::ALL.map(|rating| (rating.name(), ()));
-                    word("quality", value, &ratings)?;
-                }
-                Term::Api => word("api", value, &[("true", ())])?,
-                Term::Note => word("note", value, &NoteKind::ALL.map(|kind| (kind.name(), ())))?,
-                _ => {}
-            }
+            check_filter_value(term, value)?;
         }
 
+        // The index keeps the agency that lists an entry among its agencies, with a prefix.
         if term == Term::Agency {
             values.extend(
                 parameters.many("listed_by").iter().map(|name| format!("{LISTED_BY}{name}")),
@@ -102,6 +93,17 @@ pub fn filters(parameters: &mut Parameters) -> ApiResult<SearchRequest> {
     let filters = filters.with_table(has_table.is_some());
     let words = parameters.one("q")?.unwrap_or_default();
     Ok(SearchRequest { words, filters, ..SearchRequest::default() })
+}
+
+/// Rejects an unknown value of a filter that has a fixed set of values.
+fn check_filter_value(term: Term, value: &str) -> ApiResult<()> {
+    match term {
+        Term::Kind => word("kind", value, &KINDS).map(|_| ()),
+        Term::Quality => word("quality", value, &Rating::ALL.map(|rating| (rating.name(), ()))),
+        Term::Api => word("api", value, &[("true", ())]),
+        Term::Note => word("note", value, &NoteKind::ALL.map(|kind| (kind.name(), ()))),
+        _ => Ok(()),
+    }
 }
 
 /// The parameters that [`filters`] parses, for the OpenAPI document.

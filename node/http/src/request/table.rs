@@ -91,14 +91,14 @@ impl TableRequest {
     /// `_version`, that parameter stays as a filter.
     pub fn take_conditions(&mut self, table: Option<&OpenTable>) -> ApiResult<Conditions> {
         let is_column = |name| table.is_some_and(|table| table.field(name).is_some());
-        self.options(|given| {
+        self.options(|parameters| {
             let mut conditions = Conditions::default();
-            conditions.is_strict = given.flag(STRICT)?;
+            conditions.is_strict = parameters.flag(STRICT)?;
             if !is_column(COMPLETE) {
-                conditions.is_complete = given.flag(COMPLETE)?;
+                conditions.is_complete = parameters.flag(COMPLETE)?;
             }
             if !is_column(VERSION) {
-                conditions.version = given.one(VERSION)?;
+                conditions.version = parameters.one(VERSION)?;
             }
             Ok(conditions)
         })

@@ -21,53 +21,54 @@ pub fn number(headers: &HeaderMap, name: impl AsHeaderName) -> Option<u64> {
     headers.get(name)?.to_str().ok()?.parse().ok()
 }
 
-/// Streams an upload to a draft file. `declared` is its stated length, or 0 if that is unknown.
+/// Streams an upload to a draft file. `declared_bytes` is its stated length, or 0 if that is unknown.
 pub async fn write<E: std::error::Error + 'static>(
     files: &Files,
-    pieces: impl Stream<Item = Result<Bytes, E>>,
-    declared: u64,
+    chunks: impl Stream<Item = Result<Bytes, E>>,
+    declared_bytes: u64,
 ) -> ApiResult<Received> {
-    if declared > SHARED_FILE_BYTES_MAX {
+    if declared_bytes > SHARED_FILE_BYTES_MAX {
         return Err(UploadError::TooLarge.into());
     }
-    files.demand_room(declared).map_err(UploadError::Disk)?;
+    files.demand_room(declared_bytes).map_err(UploadError::Disk)?;
 
     let draft = files.draft();
     let mut file = blocking(move || Receiving::new(draft)).await.map_err(UploadError::Disk)?;
     let mut batches = core::pin::pin!(
-        pieces.map(|piece| piece.map_err(|error| body_error(&error))).ready_chunks(CHUNKS_AT_ONCE)
+        chunks.map(|chunk| chunk.map_err(|error| body_error(&error))).ready_chunks(CHUNKS_AT_ONCE)
     );
 
-    let mut bytes = 0;
+    let mut received_bytes = 0;
     while let Some(batch) = batches.next().await {
         let batch: Vec<Bytes> = batch.into_iter().collect::<ApiResult<_>>()?;
-        bytes += batch.iter().map(|chunk| chunk.len() as u64).sum::<u64>();
-        if bytes > SHARED_FILE_BYTES_MAX {
+        received_bytes += batch.iter().map(|chunk| chunk.len() as u64).sum::<u64>();
+        if received_bytes > SHARED_FILE_BYTES_MAX {
             return Err(UploadError::TooLarge.into());
         }
-        let add = move || batch.iter().try_for_each(|chunk| file.add(chunk)).map(|()| file);
-        file = blocking(add).await.map_err(UploadError::Disk)?;
+        // The file moves to the blocking thread and back.
+        let write_batch = move || batch.iter().try_for_each(|chunk| file.add(chunk)).map(|()| file);
+        file = blocking(write_batch).await.map_err(UploadError::Disk)?;
     }
     Ok(blocking(move || file.finish()).await.map_err(UploadError::Disk)?)
 }
 
-/// Streams chunks to a file, and returns the number of bytes. Fails with `too_many` if they exceed
+/// Streams chunks to a file, and returns the number of bytes. Fails with `too_large` if they exceed
 /// `bytes_max`.
 pub(crate) async fn write_chunks<E: std::error::Error + 'static>(
-    pieces: impl Stream<Item = Result<Bytes, E>>,
+    chunks: impl Stream<Item = Result<Bytes, E>>,
     mut file: tokio::fs::File,
     bytes_max: u64,
-    too_many: impl Fn() -> ApiError,
+    too_large: impl Fn() -> ApiError,
 ) -> ApiResult<u64> {
-    let mut pieces = core::pin::pin!(pieces);
+    let mut chunks = core::pin::pin!(chunks);
     let mut bytes = 0_u64;
-    while let Some(piece) = pieces.next().await {
-        let piece = piece.map_err(|error| body_error(&error))?;
-        bytes += u64::try_from(piece.len()).unwrap_or(u64::MAX);
+    while let Some(chunk) = chunks.next().await {
+        let chunk = chunk.map_err(|error| body_error(&error))?;
+        bytes += u64::try_from(chunk.len()).unwrap_or(u64::MAX);
         if bytes > bytes_max {
-            return Err(too_many());
+            return Err(too_large());
         }
-        file.write_all(&piece).await.map_err(UploadError::Disk)?;
+        file.write_all(&chunk).await.map_err(UploadError::Disk)?;
     }
     file.flush().await.map_err(UploadError::Disk)?;
     Ok(bytes)

@@ -42,6 +42,8 @@ pub(crate) fn check(request: &Parts, declared: &[DeclaredParameter]) -> ApiResul
         if !value.is_empty() {
             continue;
         }
+
+        // `?name` sets a flag, while `?name=` may come from an unset variable.
         let is_bare = !pair.contains('=');
         match find(&name) {
             Some(parameter) if parameter.is_flag && is_bare => {}
@@ -63,35 +65,32 @@ pub(crate) fn check(request: &Parts, declared: &[DeclaredParameter]) -> ApiResul
 
 /// Fails if the headers say that the body is not the content itself.
 fn refuse_wrapped_body(headers: &HeaderMap) -> ApiResult<()> {
-    let text = |name| {
+    let header_text = |name| {
         let values = headers.get_all(name).iter().map(|value| value.to_str().unwrap_or("?"));
         values.collect::<Vec<_>>().join(",").to_ascii_lowercase()
     };
-    let media_type = text(CONTENT_TYPE);
-    let encoding = text(CONTENT_ENCODING);
+    let media_type = header_text(CONTENT_TYPE);
+    let encoding = header_text(CONTENT_ENCODING);
     // Some clients mistake the header for the character set.
     let is_plain = matches!(encoding.as_str(), "" | "identity" | "utf-8" | "utf8");
 
-    let (detail, hint) = if media_type.starts_with("multipart/") || media_type.contains("boundary=")
-    {
-        (
-            "the body is a multipart form".to_owned(),
-            "send the file itself as the body, as `curl --data-binary @FILE` does",
-        )
-    } else if !is_plain {
-        (
-            format!("the body has the Content-Encoding {}", shown(&encoding)),
-            "send it uncompressed, and without that header",
-        )
-    } else if !is_whole_range(&text(CONTENT_RANGE)) && !headers.contains_key("upload-offset") {
-        (
-            "the body is only a part of a file, according to Content-Range".to_owned(),
-            "send the whole file, or send it in parts to /api/v1/uploads",
-        )
-    } else {
-        return Ok(());
-    };
-    Err(ApiError::new(Kind::UnsupportedMediaType, detail, hint))
+    let is_multipart = media_type.starts_with("multipart/") || media_type.contains("boundary=");
+    let is_resumable_upload = headers.contains_key("upload-offset");
+    let refuse = |detail: &str, hint| Err(ApiError::new(Kind::UnsupportedMediaType, detail, hint));
+
+    if is_multipart {
+        let hint = "send the file itself as the body, as `curl --data-binary @FILE` does";
+        return refuse("the body is a multipart form", hint);
+    }
+    if !is_plain {
+        let detail = format!("the body has the Content-Encoding {}", shown(&encoding));
+        return refuse(&detail, "send it uncompressed, and without that header");
+    }
+    if !is_whole_range(&header_text(CONTENT_RANGE)) && !is_resumable_upload {
+        let hint = "send the whole file, or send it in parts to /api/v1/uploads";
+        return refuse("the body is only a part of a file, according to Content-Range", hint);
+    }
+    Ok(())
 }
 
 /// Returns whether a `Content-Range` is absent, or covers all bytes.

@@ -48,18 +48,18 @@ impl AsRef<[u8]> for CountedBytes {
 impl ResponseCache {
     /// Returns the cached body with this entity tag. On a miss, builds it and counts its memory
     /// against the client in `context`.
-    pub(crate) fn shared(
+    pub(crate) fn get_or_build(
         &self,
         tag: &str,
         context: Option<&RequestContext>,
-        make: impl FnOnce() -> ApiResult<Vec<u8>>,
+        build: impl FnOnce() -> ApiResult<Vec<u8>>,
     ) -> ApiResult<Bytes> {
-        if let Some(cached) = self.current().iter_mut().find(|cached| cached.tag == tag) {
+        if let Some(cached) = self.lock_unexpired().iter_mut().find(|cached| cached.tag == tag) {
             cached.used_at = Instant::now();
             return Ok(cached.bytes.clone());
         }
 
-        let bytes = make()?;
+        let bytes = build()?;
         let permit = match context {
             Some(context) => {
                 let permit =
@@ -71,23 +71,23 @@ impl ResponseCache {
         };
         let bytes = Bytes::from_owner(CountedBytes { bytes, _permit: permit });
 
-        let mut cached = self.current();
-        if cached.len() >= RESPONSES_MAX {
-            cached.sort_by_key(|cached| cached.used_at);
-            cached.remove(0);
-        }
-        cached.push(CachedResponse {
-            tag: tag.to_owned(),
-            used_at: Instant::now(),
-            bytes: bytes.clone(),
-        });
-        drop(cached);
+        self.insert(tag, bytes.clone());
         self.schedule_eviction();
         Ok(bytes)
     }
 
+    /// Adds a response. At the limit, it evicts the least recently used one.
+    fn insert(&self, tag: &str, bytes: Bytes) {
+        let mut responses = self.lock_unexpired();
+        if responses.len() >= RESPONSES_MAX {
+            responses.sort_by_key(|response| response.used_at);
+            responses.remove(0);
+        }
+        responses.push(CachedResponse { tag: tag.to_owned(), used_at: Instant::now(), bytes });
+    }
+
     /// Locks the cache, and evicts the expired responses.
-    fn current(&self) -> MutexGuard<'_, Vec<CachedResponse>> {
+    fn lock_unexpired(&self) -> MutexGuard<'_, Vec<CachedResponse>> {
         let mut cached = self.cached.lock();
         cached.retain(|cached| cached.used_at.elapsed() < IDLE_TIMEOUT);
         cached
@@ -99,7 +99,7 @@ impl ResponseCache {
         let Ok(runtime) = tokio::runtime::Handle::try_current() else { return };
         let cache = self.clone();
         runtime.spawn(async move {
-            while !cache.current().is_empty() {
+            while !cache.lock_unexpired().is_empty() {
                 tokio::time::sleep(IDLE_TIMEOUT).await;
             }
         });
@@ -125,18 +125,18 @@ mod tests {
         let build_large = || Ok(vec![1; 50 * 1024 * 1024]);
         let never_build = || -> ApiResult<Vec<u8>> { unreachable!("it is cached") };
 
-        let built = cache.shared("a", Some(&builder), build_large).unwrap();
-        let cached = cache.shared("a", Some(&reader), never_build).unwrap();
+        let built = cache.get_or_build("a", Some(&builder), build_large).unwrap();
+        let cached = cache.get_or_build("a", Some(&reader), never_build).unwrap();
         assert_eq!(built.as_ptr(), cached.as_ptr());
 
         // Only the client that built the body is charged for its memory.
-        let over_limit = cache.shared("b", Some(&builder), build_large).unwrap_err();
+        let over_limit = cache.get_or_build("b", Some(&builder), build_large).unwrap_err();
         assert_eq!(over_limit.problem.status, 503);
-        let within_limit = cache.shared("c", Some(&reader), || Ok(vec![1; 1024])).unwrap();
+        let within_limit = cache.get_or_build("c", Some(&reader), || Ok(vec![1; 1024])).unwrap();
 
         drop((built, cached, within_limit));
         tokio::time::sleep(3 * IDLE_TIMEOUT).await;
         assert!(cache.cached.lock().is_empty());
-        assert!(cache.shared("b", Some(&builder), build_large).is_ok());
+        assert!(cache.get_or_build("b", Some(&builder), build_large).is_ok());
     }
 }

@@ -108,15 +108,15 @@ impl Version {
         Self { is_exact: true, ..self.modified_at(Some(at)) }
     }
 
-    /// Responds with the body that `make` builds. `make` is not called for `HEAD`, or if the
+    /// Responds with the body that `build_body` returns. It is not called for `HEAD`, or if the
     /// client's copy is current.
     pub fn answer(
         self,
         request: &ConditionalRequest,
         media_type: &'static str,
-        make: impl FnOnce() -> ApiResult<Vec<u8>>,
+        build_body: impl FnOnce() -> ApiResult<Vec<u8>>,
     ) -> ApiResult<Response> {
-        self.answer_with(request, media_type, |_| Ok(make()?.into()))
+        self.answer_with(request, media_type, |_| Ok(build_body()?.into()))
     }
 
     /// Like [`Self::answer`], but the body is built once and shared through the response cache.
@@ -125,9 +125,9 @@ impl Version {
         request: &ConditionalRequest,
         media_type: &'static str,
         (cache, context): (&ResponseCache, Option<&RequestContext>),
-        make: impl FnOnce() -> ApiResult<Vec<u8>>,
+        build_body: impl FnOnce() -> ApiResult<Vec<u8>>,
     ) -> ApiResult<Response> {
-        let shared = |tag: &str| cache.shared(tag, context, make);
+        let shared = |tag: &str| cache.get_or_build(tag, context, build_body);
         let mut response = self.answer_with(request, media_type, shared)?;
         response.extensions_mut().insert(Accounted);
         Ok(response)
@@ -142,12 +142,15 @@ impl Version {
         self,
         request: &ConditionalRequest,
         media_type: &'static str,
-        make: impl FnOnce(&str) -> ApiResult<Bytes>,
+        build_body: impl FnOnce(&str) -> ApiResult<Bytes>,
     ) -> ApiResult<Response> {
         let tag = self.entity_tag();
         let is_current = self.is_current(&tag, &request.headers);
-        let body =
-            if is_current || request.is_head { omitted_body() } else { Body::from(make(&tag)?) };
+        let body = if is_current || request.is_head {
+            omitted_body()
+        } else {
+            Body::from(build_body(&tag)?)
+        };
         let mut response = Response::new(body);
         if is_current {
             *response.status_mut() = StatusCode::NOT_MODIFIED;

@@ -42,7 +42,7 @@ const ROOM_BYTES: u64 = 16 * 1024 * 1024;
 /// The size of the reads from a file.
 const READ_BYTES: usize = 256 * 1024;
 
-/// Responds with the chunks that `next` returns, and holds `permit` until the last one is sent.
+/// Responds with the chunks that `next_chunk` returns, and holds `permit` until the last one is sent.
 /// HTTP/1.0 gets them through a temporary file, because there a stream that breaks off would look
 /// complete.
 pub(crate) async fn streamed(
@@ -50,16 +50,20 @@ pub(crate) async fn streamed(
     stop: &CancellationToken,
     permit: Option<Permit>,
     version: Version,
-    mut next: impl FnMut() -> ApiResult<Option<Vec<u8>>> + Send + 'static,
+    mut next_chunk: impl FnMut() -> ApiResult<Option<Vec<u8>>> + Send + 'static,
 ) -> ApiResult<Response> {
     if version >= Version::HTTP_11 {
-        return Ok(chunked((next, stop.clone(), permit), |(next, stop, _permit)| {
-            if stop.is_cancelled() { Err(stopping()) } else { next() }
+        // The permit is part of the stream's state, so that it is held until the last chunk.
+        let state = (next_chunk, stop.clone(), permit);
+        return Ok(chunked(state, |(next_chunk, stop, _permit)| {
+            if stop.is_cancelled() { Err(stopping_error()) } else { next_chunk() }
         }));
     }
+
+    // In HTTP/1.0, a stream that breaks off would look complete, so the body is written to a file first.
     let write = move |watchdog: &Watchdog, file: &File| {
         let mut out = watchdog.watch(file);
-        while let Some(chunk) = next()? {
+        while let Some(chunk) = next_chunk()? {
             out.write_all(&chunk).map_err(|error| watchdog.explain(&error))?;
         }
         Ok(())
@@ -67,18 +71,21 @@ pub(crate) async fn streamed(
     spooled(files.clone(), stop, permit, write).await
 }
 
-/// Responds with chunks that are made by `next`, on a blocking thread. `state` is dropped when the
+/// Responds with chunks that are made by `next_chunk`, on a blocking thread. `state` is dropped when the
 /// body ends or the client leaves.
 fn chunked<S: Send + 'static>(
     state: S,
-    next: fn(&mut S) -> ApiResult<Option<Vec<u8>>>,
+    next_chunk: fn(&mut S) -> ApiResult<Option<Vec<u8>>>,
 ) -> Response {
     let chunks = futures::stream::try_unfold(state, move |mut state| async move {
-        let step = move || next(&mut state).map(|chunk| chunk.map(|chunk| (chunk, state)));
+        let step = move || -> ApiResult<_> {
+            let chunk = next_chunk(&mut state)?;
+            Ok(chunk.map(|chunk| (chunk, state)))
+        };
         // The status has been sent, so a panic cuts the download off.
-        let stepped =
+        let outcome =
             spawn_blocking(|| OnPanic::Unwind.run(step)).await.map_err(io::Error::other)?;
-        stepped.map_err(|error| io::Error::other(error.problem.detail))
+        outcome.map_err(|error| io::Error::other(error.problem.detail))
     });
     (Extension(Paced), Body::from_stream(chunks)).into_response()
 }
@@ -94,7 +101,7 @@ impl Watchdog {
     /// Fails if the work must stop.
     pub(crate) fn check(&self) -> ApiResult<()> {
         if self.cancelled.is_cancelled() {
-            return Err(stopping());
+            return Err(stopping_error());
         }
         let is_ample = Disk::of(self.files.folder()).room() == DiskSpace::Ample;
         if is_ample && self.files.demand_room(ROOM_BYTES).is_ok() {
@@ -118,7 +125,7 @@ impl Watchdog {
 }
 
 /// Returns the error for work that ends because the node stops.
-fn stopping() -> ApiError {
+fn stopping_error() -> ApiError {
     ApiError::unavailable("the node is stopping", "retry when it has restarted")
 }
 
@@ -157,12 +164,12 @@ pub(crate) async fn spooled(
     let _cancel_on_drop = watchdog.cancelled.clone().drop_guard();
 
     let work = move || {
-        let failed = |error: io::Error| watchdog.explain(&error);
+        let to_api_error = |error: io::Error| watchdog.explain(&error);
         watchdog.check()?;
-        let mut file = tempfile::tempfile_in(watchdog.files.folder()).map_err(failed)?;
+        let mut file = tempfile::tempfile_in(watchdog.files.folder()).map_err(to_api_error)?;
         write(&watchdog, &file)?;
-        let bytes = file.stream_position().map_err(failed)?;
-        file.rewind().map_err(failed)?;
+        let bytes = file.stream_position().map_err(to_api_error)?;
+        file.rewind().map_err(to_api_error)?;
         Ok::<_, ApiError>((file, bytes, permit))
     };
     let (file, bytes, permit) = spawn_blocking(work).await??;
@@ -180,8 +187,9 @@ pub(crate) async fn spooled(
 /// Responds with a file or a range of it. `tag` is its strong entity tag, in quotes.
 pub(crate) fn ranged(file: CheckedFile, tag: &str, mut headers: HeaderMap) -> ApiResult<Response> {
     let hint = "read it again from the start; with _edition, a new edition does not change it";
-    let changed = || ApiError::bad_request("the table has changed", hint);
-    let mut response = if check_file_conditions(&mut headers, tag, changed)? {
+    let changed_error = || ApiError::bad_request("the table has changed", hint);
+    let client_is_current = check_file_conditions(&mut headers, tag, changed_error)?;
+    let mut response = if client_is_current {
         (StatusCode::NOT_MODIFIED, [(axum::http::header::ACCEPT_RANGES, "bytes")]).into_response()
     } else {
         let selection = Selection::of(&headers, file.content_bytes());
@@ -202,7 +210,8 @@ fn verified_body(file: CheckedFile, range: Range<u64>) -> Body {
         let read = move || {
             let mut chunk = vec![0; length];
             file.read_at(range.start, &mut chunk)?;
-            Ok::<_, io::Error>(Some((chunk, (file, range.start + length as u64..range.end))))
+            let unread = range.start + length as u64..range.end;
+            Ok::<_, io::Error>(Some((chunk, (file, unread))))
         };
         spawn_blocking(|| OnPanic::Unwind.run(read)).await?
     }))
@@ -222,7 +231,7 @@ mod tests {
         let response = chunked(Arc::clone(&calls), |calls| {
             let mut count = calls.lock();
             *count += 1;
-            if *count < 3 { Ok(Some(vec![b'a'])) } else { Err(stopping()) }
+            if *count < 3 { Ok(Some(vec![b'a'])) } else { Err(stopping_error()) }
         });
         assert!(response.extensions().get::<Paced>().is_some());
         let mut body = response.into_body().into_data_stream();

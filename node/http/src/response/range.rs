@@ -25,7 +25,7 @@ impl Selection {
         let header = headers.get(RANGE).and_then(|value| value.to_str().ok());
         // An unknown unit must be ignored, and several ranges may be.
         let header = header.filter(|header| is_in_bytes(header) && !header.contains(','));
-        let range = header.map_or(Some(0..bytes), |header| parse(header, bytes));
+        let range = header.map_or(Some(0..bytes), |header| parse_range(header, bytes));
         Self { range, is_partial: header.is_some(), bytes }
     }
 
@@ -64,12 +64,16 @@ fn is_in_bytes(header: &str) -> bool {
 }
 
 /// Parses a single range that is not empty (RFC 9110, section 14.1.2).
-fn parse(header: &str, bytes: u64) -> Option<Range<u64>> {
+fn parse_range(header: &str, content_length: u64) -> Option<Range<u64>> {
     let number = |text: &str| if text.starts_with('+') { None } else { text.parse::<u64>().ok() };
-    let range = match header.split_once('=')?.1.trim().split_once('-')? {
-        ("", length) => bytes.saturating_sub(number(length)?)..bytes,
-        (first, "") => number(first)?..bytes,
-        (first, last) => number(first)?..number(last)?.saturating_add(1).min(bytes),
+    let (_unit, positions) = header.split_once('=')?;
+    let range = match positions.trim().split_once('-')? {
+        ("", suffix_length) => {
+            content_length.saturating_sub(number(suffix_length)?)..content_length
+        }
+        (first, "") => number(first)?..content_length,
+        // The last position is inclusive.
+        (first, last) => number(first)?..number(last)?.saturating_add(1).min(content_length),
     };
     (!range.is_empty()).then_some(range)
 }
@@ -89,7 +93,7 @@ mod tests {
             ("-30", 0..10),
             ("9-18446744073709551615", 9..10),
         ] {
-            assert_eq!(parse(&format!("bytes={text}"), content_bytes), Some(range), "{text}");
+            assert_eq!(parse_range(&format!("bytes={text}"), content_bytes), Some(range), "{text}");
         }
     }
 
@@ -97,7 +101,7 @@ mod tests {
     fn a_malformed_or_unsatisfiable_range_is_rejected() {
         let content_bytes = 10;
         for text in ["10-", "5-2", "-0", "-", "", "a-b", "0-1,3-4", "+1-2", "1--2"] {
-            assert_eq!(parse(&format!("bytes={text}"), content_bytes), None, "{text}");
+            assert_eq!(parse_range(&format!("bytes={text}"), content_bytes), None, "{text}");
         }
     }
 

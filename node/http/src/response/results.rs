@@ -41,6 +41,12 @@ struct Stored {
 
 type Computation = BoxFuture<'static, Arc<Stored>>;
 
+/// The state of a response in the cache.
+enum Lookup {
+    Cached(Arc<Stored>),
+    Running(Shared<Computation>),
+}
+
 #[derive(Debug, Default)]
 struct Entries {
     /// Each response, with the time of its last use.
@@ -63,8 +69,8 @@ impl ResultCache {
         compute: BoxFuture<'static, Response>,
     ) -> Response {
         let stored = match self.find_or_start(key, compute) {
-            Ok(stored) => stored,
-            Err(computation) => computation.await,
+            Lookup::Cached(stored) => stored,
+            Lookup::Running(computation) => computation.await,
         };
         let mut response = Response::from_parts(stored.parts.clone(), stored.body.clone().into());
         if response.status() == StatusCode::OK {
@@ -78,32 +84,31 @@ impl ResultCache {
         response
     }
 
-    /// Returns the cached response, or as `Err` the computation to await, which concurrent requests
-    /// share.
-    fn find_or_start(
-        &self,
-        key: String,
-        compute: BoxFuture<'static, Response>,
-    ) -> Result<Arc<Stored>, Shared<Computation>> {
+    /// Returns the cached response, or the computation to await, which concurrent requests share.
+    fn find_or_start(&self, key: String, compute: BoxFuture<'static, Response>) -> Lookup {
         let mut entries = self.0.lock();
         if let Some((stored, used_at)) = entries.ready.get_mut(&key) {
             *used_at = Instant::now();
-            return Ok(Arc::clone(stored));
+            return Lookup::Cached(Arc::clone(stored));
         }
         if let Some(computation) = entries.running.get(&key).and_then(WeakShared::upgrade) {
-            return Err(computation);
+            return Lookup::Running(computation);
         }
 
-        let computation = self.clone().fill(key.clone(), compute).boxed().shared();
+        let computation = self.clone().compute_and_store(key.clone(), compute).boxed().shared();
         // The references are weak, so a computation that no request awaits is dropped.
         entries.running.retain(|_, other| other.upgrade().is_some());
         if let Some(weak) = computation.downgrade() {
             entries.running.insert(key, weak);
         }
-        Err(computation)
+        Lookup::Running(computation)
     }
 
-    async fn fill(self, key: String, compute: BoxFuture<'static, Response>) -> Arc<Stored> {
+    async fn compute_and_store(
+        self,
+        key: String,
+        compute: BoxFuture<'static, Response>,
+    ) -> Arc<Stored> {
         let (parts, body) = compute.await.into_parts();
         let (parts, body) = match axum::body::to_bytes(body, usize::MAX).await {
             // A copy has no spare capacity.
@@ -115,10 +120,7 @@ impl ResultCache {
 
         let mut entries = self.0.lock();
         entries.running.remove(&key);
-        if stored.parts.status == StatusCode::OK
-            && stored.parts.extensions.get::<Unsettled>().is_none()
-            && stored.bytes() <= ENTRY_BYTES_MAX
-        {
+        if stored.is_cacheable() {
             entries.ready.insert(key, (Arc::clone(&stored), Instant::now()));
             entries.evict();
         }
@@ -127,6 +129,11 @@ impl ResultCache {
 }
 
 impl Stored {
+    fn is_cacheable(&self) -> bool {
+        self.parts.status == StatusCode::OK
+            && self.parts.extensions.get::<Unsettled>().is_none()
+            && self.bytes() <= ENTRY_BYTES_MAX
+    }
     fn bytes(&self) -> usize {
         let headers: usize = self.parts.headers.values().map(|value| value.as_bytes().len()).sum();
         self.body.len() + headers + OVERHEAD_BYTES
@@ -137,15 +144,20 @@ impl Entries {
     /// Drops the least recently used entries beyond the limit.
     fn evict(&mut self) {
         let now = Instant::now();
-        let mut by_use: Vec<_> =
+        let mut ages_and_sizes: Vec<_> =
             self.ready.values().map(|(stored, used_at)| (now - *used_at, stored.bytes())).collect();
-        by_use.sort_unstable();
-        let mut total = 0;
-        let beyond = by_use.into_iter().find(|(_, bytes)| {
-            total += bytes;
-            total > BYTES_MAX
-        });
-        let age_max = beyond.map_or(UNUSED_FOR_MAX, |(age, _)| age.min(UNUSED_FOR_MAX));
+        ages_and_sizes.sort_unstable();
+
+        // The first entry that does not fit, newest first, goes together with all older ones.
+        let mut age_max = UNUSED_FOR_MAX;
+        let mut total_bytes = 0;
+        for (age, bytes) in ages_and_sizes {
+            total_bytes += bytes;
+            if total_bytes > BYTES_MAX {
+                age_max = age.min(UNUSED_FOR_MAX);
+                break;
+            }
+        }
         self.ready.retain(|_, (_, used_at)| now - *used_at < age_max);
     }
 }

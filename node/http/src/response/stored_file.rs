@@ -71,19 +71,23 @@ fn plain_body(file: File, Range { start, end }: Range<u64>) -> Body {
 }
 
 /// Streams a range of a compressed file's plain bytes, and unpacks one piece at a time.
-fn unpacked_body(stored: Arc<StoredFile>, Range { start, end }: Range<u64>) -> Body {
-    let read = move |number: u64| {
+fn unpacked_body(stored: Arc<StoredFile>, range: Range<u64>) -> Body {
+    let piece_numbers = range.start / PIECE_BYTES..range.end.div_ceil(PIECE_BYTES);
+    let read_piece = move |number: u64| {
         let stored = Arc::clone(&stored);
-        // Converts an offset in the file to the nearest offset in this piece.
-        let within = move |offset: u64| {
-            usize::try_from(offset.saturating_sub(number * PIECE_BYTES).min(PIECE_BYTES))
-                .map_err(io::Error::other)
-        };
-        blocking(move || {
-            io::Result::Ok(Bytes::from(stored.piece(number)?).slice(within(start)?..within(end)?))
-        })
+        let range = range.clone();
+        blocking(move || unpack_overlap(&stored, number, range))
     };
-    Body::from_stream(
-        futures::stream::iter(start / PIECE_BYTES..end.div_ceil(PIECE_BYTES)).then(read),
-    )
+    Body::from_stream(futures::stream::iter(piece_numbers).then(read_piece))
+}
+
+/// Unpacks a piece, and returns those of its bytes that are within a range of the file.
+fn unpack_overlap(stored: &StoredFile, piece_number: u64, range: Range<u64>) -> io::Result<Bytes> {
+    let piece_start = piece_number * PIECE_BYTES;
+    let offset_in_piece = |offset: u64| {
+        usize::try_from(offset.saturating_sub(piece_start).min(PIECE_BYTES))
+            .map_err(io::Error::other)
+    };
+    let piece = Bytes::from(stored.piece(piece_number)?);
+    Ok(piece.slice(offset_in_piece(range.start)?..offset_in_piece(range.end)?))
 }

@@ -51,7 +51,8 @@ const CELL_MARKUP_BYTES: usize = 64;
 const ZIP64_FROM_BYTES: usize = 3 << 30;
 
 /// The narrowest and the widest column, in characters.
-const WIDTHS: (u8, u8) = (8, 60);
+const WIDTH_CHARS_MIN: u8 = 8;
+const WIDTH_CHARS_MAX: u8 = 60;
 
 /// The cells of the sheet about the source are cut to this length, which always fits.
 const ABOUT_CHARS_MAX: usize = CELL_CHARS_MAX / 2;
@@ -112,13 +113,13 @@ impl<'w> WorkbookWriter<'w> {
             check_length(field, field.key())?;
         }
 
-        writer.start().map_err(|error| explain(watchdog, &error))?;
+        writer.start_data_sheet().map_err(|error| write_error(watchdog, &error))?;
         let about = about_sheet(cursor, source, language);
         writer.workbook.push_worksheet(about.map_err(|error| ApiError::internal(&error))?);
         Ok(writer)
     }
 
-    fn start(&mut self) -> Result<(), XlsxError> {
+    fn start_data_sheet(&mut self) -> Result<(), XlsxError> {
         // A fixed date instead of the clock, so that the same rows always give the same bytes.
         let created = ExcelDateTime::from_ymd(2000, 1, 1)?;
         self.workbook.set_properties(&DocProperties::new().set_creation_datetime(&created));
@@ -146,13 +147,10 @@ impl<'w> WorkbookWriter<'w> {
     pub(crate) fn push(&mut self, batch: &Batch) -> ApiResult<()> {
         let table = batch.table();
         let watchdog = self.watchdog;
-        let failed = |error: XlsxError| explain(watchdog, &error);
-        let sheet = self.workbook.worksheet_from_index(0).map_err(failed)?;
+        let to_api_error = |error: XlsxError| write_error(watchdog, &error);
+        let sheet = self.workbook.worksheet_from_index(0).map_err(to_api_error)?;
 
-        for (column, width) in table.columns().iter().zip(&mut self.widths) {
-            let chars = |value: &str| value.chars().take(WIDTHS.1.into()).count();
-            *width = column.different().map(chars).fold(*width, usize::max);
-        }
+        widen_to_fit(&mut self.widths, batch);
 
         let mut unchecked_bytes = CHECK_EVERY_BYTES;
         for row in 0..table.rows() {
@@ -171,13 +169,13 @@ impl<'w> WorkbookWriter<'w> {
 
                 match Cell::of(field, text) {
                     Cell::Number(number) => sheet.write_number(self.rows, column, number),
-                    Cell::Boolean(yes) => sheet.write_boolean(self.rows, column, yes),
+                    Cell::Boolean(value) => sheet.write_boolean(self.rows, column, value),
                     Cell::Text(text) => {
                         check_length(field, &text)?;
                         sheet.write_string(self.rows, column, text)
                     }
                 }
-                .map_err(failed)?;
+                .map_err(to_api_error)?;
             }
         }
         Ok(())
@@ -185,28 +183,37 @@ impl<'w> WorkbookWriter<'w> {
 
     /// Compresses the workbook into `out`.
     pub(crate) fn finish(mut self, out: impl Write + Send) -> ApiResult<()> {
-        self.save(out).map_err(|error| explain(self.watchdog, &error))
+        self.save(out).map_err(|error| write_error(self.watchdog, &error))
     }
 
     fn save(&mut self, out: impl Write + Send) -> Result<(), XlsxError> {
         let sheet = self.workbook.worksheet_from_index(0)?;
-        let mut last = 0;
+        let mut last_column = 0;
         for ((column, field), chars) in (0..COLUMNS_MAX).zip(&self.fields).zip(&self.widths) {
             let width = (*chars).max(formatted_width(field, *chars)) + 2;
-            let width = u8::try_from(width).unwrap_or(u8::MAX).clamp(WIDTHS.0, WIDTHS.1);
+            let width =
+                u8::try_from(width).unwrap_or(u8::MAX).clamp(WIDTH_CHARS_MIN, WIDTH_CHARS_MAX);
             sheet.set_column_width(column, width)?;
-            last = column;
+            last_column = column;
         }
-        sheet.autofilter(0, 0, self.rows, last)?;
+        sheet.autofilter(0, 0, self.rows, last_column)?;
         // Otherwise Excel offers to convert codes to numbers, which drops their zeros.
-        sheet.ignore_error_range(0, 0, self.rows, last, IgnoreError::NumberStoredAsText)?;
+        sheet.ignore_error_range(0, 0, self.rows, last_column, IgnoreError::NumberStoredAsText)?;
         // The client waits for the whole file, so speed matters more than size.
         self.workbook.set_zip_compression_level(2);
         self.workbook.use_zip_large_file(self.bytes >= ZIP64_FROM_BYTES).save_to_writer(out)
     }
 }
 
-fn explain(watchdog: Option<&Watchdog>, error: &XlsxError) -> ApiError {
+/// Raises each column's width to that of its longest value in a batch.
+fn widen_to_fit(widths: &mut [usize], batch: &Batch) {
+    let width_of = |value: &str| value.chars().take(WIDTH_CHARS_MAX.into()).count();
+    for (column, width) in batch.table().columns().iter().zip(widths) {
+        *width = column.different().map(width_of).fold(*width, usize::max);
+    }
+}
+
+fn write_error(watchdog: Option<&Watchdog>, error: &XlsxError) -> ApiError {
     watchdog.map_or_else(|| ApiError::internal(error), |watchdog| watchdog.explain(error))
 }
 
@@ -256,7 +263,8 @@ enum Cell<'a> {
 
 impl<'a> Cell<'a> {
     fn of(field: &Field, text: &'a str) -> Self {
-        let exact = |unscaled: i128| {
+        // A sheet would round a number of more than 15 digits, so such a number stays text.
+        let number_or_text = |unscaled: i128| {
             if has_15_digits(unscaled) || export_type(field) == ValueType::Float {
                 Self::Number(decimal_to_float(field, unscaled))
             } else {
@@ -264,10 +272,10 @@ impl<'a> Cell<'a> {
             }
         };
         match field.local_value(text) {
-            Value::Integer(number) => exact(number.into()),
-            Value::Decimal(unscaled) => exact(unscaled),
+            Value::Integer(number) => number_or_text(number.into()),
+            Value::Decimal(unscaled) => number_or_text(unscaled),
             Value::Float(number) => Self::Number(number),
-            Value::Boolean(yes) => Self::Boolean(yes),
+            Value::Boolean(value) => Self::Boolean(value),
             Value::Day(day) if DAYS.contains(&i64::from(day)) => {
                 Self::Number(UNIX_EPOCH_SERIAL + f64::from(day))
             }

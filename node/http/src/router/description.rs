@@ -50,11 +50,12 @@ fn requirement_of(operation: &Operation) -> Option<RouteRequirement> {
     // A role that cannot be parsed counts as the highest.
     let role = role.unwrap_or(Role::Govern);
 
-    let declared = serde_json::to_value(&operation.parameters).unwrap_or_default();
-    let declared = declared.as_array().into_iter().flatten().map(|parameter| DeclaredParameter {
-        name: parameter["name"].as_str().unwrap_or_default().to_owned(),
-        is_flag: parameter["schema"]["type"] == "boolean",
-    });
+    let parameters_json = serde_json::to_value(&operation.parameters).unwrap_or_default();
+    let declared =
+        parameters_json.as_array().into_iter().flatten().map(|parameter| DeclaredParameter {
+            name: parameter["name"].as_str().unwrap_or_default().to_owned(),
+            is_flag: parameter["schema"]["type"] == "boolean",
+        });
     let parameters: Vec<_> = declared.collect();
     let has_dry_run = parameters.iter().any(|parameter| parameter.name == "dry_run");
     Some(RouteRequirement { role, has_dry_run, parameters })

@@ -53,35 +53,41 @@ pub(crate) struct CombinedValue {
     page_url: String,
 }
 
+impl MatchingValue {
+    fn new(hit: ValueHit) -> Self {
+        let query = rows_query(&hit);
+        let ValueHit { found: cell, combined, may_have_more_rows, .. } = hit;
+        let dataset = cell.dataset;
+        Self {
+            dataset,
+            file: cell.file,
+            table: cell.table,
+            column: cell.column,
+            value: cell.value,
+            rows: cell.rows,
+            may_have_more_rows: may_have_more_rows.then_some(true),
+            rows_url: format!("/api/v1/datasets/{dataset}/rows?{query}"),
+            page_url: format!("/dataset/{dataset}/table?{query}"),
+            combined: combined.iter().map(CombinedValue::new).collect(),
+        }
+    }
+}
+
+impl CombinedValue {
+    fn new(filter: &CombinedFilter) -> Self {
+        let query = combined_query(filter);
+        let id = filter.specification.id;
+        Self {
+            specification: id,
+            rows_url: format!("/api/v1/specifications/{id}/rows?{query}"),
+            page_url: format!("/specification/{id}?{query}"),
+        }
+    }
+}
+
 impl MatchingValues {
     pub(crate) fn new(hits: Vec<ValueHit>) -> Self {
-        let values = hits.into_iter().map(|hit| {
-            let query = rows_query(&hit);
-            let ValueHit { found, combined, may_have_more_rows, .. } = hit;
-            let dataset = found.dataset;
-            let combined = combined.iter().map(|filter| {
-                let query = combined_query(filter);
-                let id = filter.specification.id;
-                CombinedValue {
-                    specification: id,
-                    rows_url: format!("/api/v1/specifications/{id}/rows?{query}"),
-                    page_url: format!("/specification/{id}?{query}"),
-                }
-            });
-            MatchingValue {
-                dataset,
-                file: found.file,
-                table: found.table,
-                column: found.column,
-                value: found.value,
-                rows: found.rows,
-                may_have_more_rows: may_have_more_rows.then_some(true),
-                rows_url: format!("/api/v1/datasets/{dataset}/rows?{query}"),
-                page_url: format!("/dataset/{dataset}/table?{query}"),
-                combined: combined.collect(),
-            }
-        });
-        Self { values: values.collect() }
+        Self { values: hits.into_iter().map(MatchingValue::new).collect() }
     }
 
     /// Converts every URL.

@@ -1,7 +1,10 @@
 //! Checks that a table may be read, and then takes a response about it from the cache.
 
+use std::sync::Arc;
+
 use axum::http::HeaderMap;
 use axum::response::Response;
+use dela_core::combined::CombinedTable;
 use dela_core::tables::Wanted;
 use dela_core::usage::UsageKind;
 use futures::future::BoxFuture;
@@ -37,13 +40,17 @@ impl App {
         compute: BoxFuture<'static, Response>,
     ) -> Response {
         // The computation builds a table that is not ready, and explains one that may not be read.
-        let Ok(Some(state)) = self.state_of(subject.clone()).await else { return compute.await };
+        let Ok(Some(fingerprint)) = self.table_fingerprint(subject.clone()).await else {
+            return compute.await;
+        };
 
-        let key = inputs.with(&state).entity_tag();
+        let key = inputs.with(&fingerprint).entity_tag();
         let app = self.clone();
         let checked = async move {
             let mut response = compute.await;
-            if app.state_of(subject).await.ok().flatten() != Some(state) {
+            // A response must not be cached if the table has changed while it was computed.
+            let fingerprint_after = app.table_fingerprint(subject).await.ok().flatten();
+            if fingerprint_after != Some(fingerprint) {
                 response.extensions_mut().insert(Unsettled);
             }
             response
@@ -52,42 +59,52 @@ impl App {
     }
 
     /// Identifies the version of a table and counts its use, if it may be read and is at hand.
-    async fn state_of(&self, subject: Subject) -> ApiResult<Option<String>> {
+    async fn table_fingerprint(&self, subject: Subject) -> ApiResult<Option<String>> {
         let app = self.clone();
         let usage = UsageRecorder::here();
         blocking(move || match &subject {
             Subject::Dataset(name, query) => {
                 let wanted = TableRequest::read(query)?.wanted()?;
-                let Some((dataset, state)) = app.tables.fingerprint(&name.parse()?, &wanted)?
+                let Some((dataset, fingerprint)) =
+                    app.tables.fingerprint(&name.parse()?, &wanted)?
                 else {
                     return Ok(None);
                 };
                 usage.put(Use::Of(dataset, UsageKind::Table));
-                Ok(Some(state.to_string()))
+                Ok(Some(fingerprint.to_string()))
             }
-            Subject::Combined(name) => app.combined_state(name, false),
-            Subject::Comparison(name) => app.combined_state(name, true),
+            Subject::Combined(name) => {
+                let table = app.combined_at_hand(name)?;
+                Ok(table.map(|table| table.fingerprint().to_string()))
+            }
+            Subject::Comparison(name) => app.comparison_fingerprint(name),
         })
         .await
     }
 
-    /// Returns the fingerprint of a combined table and, with `has_population`, of its population
-    /// table. Returns `None` if one is not at hand.
-    fn combined_state(&self, name: &str, has_population: bool) -> ApiResult<Option<String>> {
-        let Some(table) = self.combiner().at_hand(&*self.index.specification(name)?)? else {
-            return Ok(None);
-        };
-        let mut state = table.fingerprint().to_string();
+    /// Returns the combined table of a specification, if that needs no waiting.
+    fn combined_at_hand(&self, name: &str) -> ApiResult<Option<Arc<CombinedTable>>> {
+        let specification = self.index.specification(name)?;
+        Ok(self.combiner().at_hand(&specification)?)
+    }
+
+    /// Returns the fingerprints of a combined table and of its population table. Returns `None` if one
+    /// is not at hand.
+    fn comparison_fingerprint(&self, name: &str) -> ApiResult<Option<String>> {
+        let Some(table) = self.combined_at_hand(name)? else { return Ok(None) };
+        let table_fingerprint = table.fingerprint().to_string();
+
         let population = self.population_of(&table);
-        let name = Some(population.file.clone()).filter(|name| !name.is_empty());
-        if has_population
-            && let Some(dataset) = self.index.population_dataset(&population.dataset)?
-            && let Ok(found) =
-                self.tables.fingerprint(&dataset, &Wanted { name, ..Wanted::default() })
-        {
-            let Some((_, fingerprint)) = found else { return Ok(None) };
-            state.push_str(&fingerprint.to_hex());
-        }
-        Ok(Some(state))
+        let Some(dataset) = self.index.population_dataset(&population.dataset)? else {
+            return Ok(Some(table_fingerprint));
+        };
+        let file_name = (!population.file.is_empty()).then(|| population.file.clone());
+        let wanted = Wanted { name: file_name, ..Wanted::default() };
+        Ok(match self.tables.fingerprint(&dataset, &wanted) {
+            Ok(Some((_, population))) => Some(table_fingerprint + population.to_hex().as_str()),
+            Ok(None) => None,
+            // A comparison has no population table if that cannot be read.
+            Err(_) => Some(table_fingerprint),
+        })
     }
 }

@@ -8,8 +8,8 @@ use dela_core::query::DatasetName;
 use dela_core::tables::OpenTable;
 use dela_core::tables::comparison::{ComparedAs, Figures, Method, default_measure};
 use dela_protocol::api::{PublisherBasis, SqlSource};
-use dela_tables::Warning;
 use dela_tables::specification::PopulationTable;
+use dela_tables::{Aggregate, Warning};
 use serde::Serialize;
 use utoipa::ToSchema;
 
@@ -26,6 +26,8 @@ pub const SIMILAR_TO: &str = "_similar_to";
 
 /// The parameter with the key of the aggregate, such as `amount__sum`.
 pub const MEASURE: &str = "_measure";
+
+const HINT_MEASURE: &str = "name one aggregate, as in _measure=belopp__sum or _measure=__count";
 
 /// One figure for each publisher of a combined table.
 #[derive(Debug, Serialize, ToSchema)]
@@ -78,6 +80,48 @@ pub(crate) struct PopulationOrigin {
     year: Option<i64>,
 }
 
+impl PublisherComparison {
+    fn new(
+        table: &CombinedTable,
+        measure: &Aggregate,
+        Figures { all, basis, population, compared, .. }: Figures,
+        population_source: Option<SqlSource>,
+    ) -> Self {
+        let organisations = table.organisations();
+        let area_code = |publisher: &str| organisations.get(publisher)?.area.clone()?.code;
+        let figures = all.into_iter().map(|figure| PublisherFigure {
+            code: area_code(&figure.publisher),
+            inhabitants: population.inhabitants.get(&figure.publisher).copied(),
+            publisher: figure.publisher,
+            value: figure.value,
+            total: figure.total,
+        });
+
+        Self {
+            measure: measure.key(),
+            figures: figures.collect(),
+            earlier_days: compared.map(|[earlier, _]| intervals(&earlier)),
+            population: population_source.map(|source| PopulationOrigin {
+                source,
+                column: population.column,
+                year: population.year,
+            }),
+            basis: basis.publishers,
+            warnings: basis.warnings,
+            notes: basis.notes,
+            partial: table.is_partial(),
+            version: table.version.clone(),
+        }
+    }
+}
+
+/// Parses the key of an aggregate, as a query parameter without a value, such as `belopp__sum=`.
+fn parse_measure(table: &OpenTable, key: &str) -> ApiResult<Aggregate> {
+    let aggregate =
+        table.request([(key, "")]).ok().and_then(|mut request| request.aggregates.pop());
+    aggregate.ok_or_else(|| ApiError::bad_request("the measure is not an aggregate", HINT_MEASURE))
+}
+
 #[doc(hidden)]
 impl App {
     /// Returns the operator's choice of a population table, or else that of the specification.
@@ -99,7 +143,7 @@ impl App {
     ) -> ApiResult<(Method, Option<SqlSource>)> {
         let compared_as = word(COMPARED_AS, compared_as.unwrap_or("total"), &ComparedAs::NAMED)?;
         let chosen = self.population_of(source).clone();
-        let file = TableRequest {
+        let population_request = TableRequest {
             file: Some(chosen.file.clone()).filter(|name| !name.is_empty()),
             ..TableRequest::default()
         };
@@ -107,7 +151,7 @@ impl App {
         let mut method = Method { compared_as, similar_to, chosen, population: None };
         if method.needs_population()
             && let Some(dataset) = self.population_dataset(&method.chosen).await?
-            && let Ok(table) = Box::pin(self.find_table(dataset, &file)).await
+            && let Ok(table) = Box::pin(self.find_table(dataset, &population_request)).await
         {
             method.population = Some(table.clone());
             let tables = self.tables.clone();
@@ -126,72 +170,43 @@ impl App {
     pub(crate) async fn compare_publishers(
         &self,
         source: Arc<CombinedTable>,
-        mut question: TableRequest,
+        mut table_request: TableRequest,
     ) -> ApiResult<PublisherComparison> {
-        let [compared_as, similar_to, measure] = question.options(|given| {
-            Ok([given.one(COMPARED_AS)?, given.one(SIMILAR_TO)?, given.one(MEASURE)?])
+        let [compared_as, similar_to, measure] = table_request.options(|parameters| {
+            Ok([
+                parameters.one(COMPARED_AS)?,
+                parameters.one(SIMILAR_TO)?,
+                parameters.one(MEASURE)?,
+            ])
         })?;
 
-        let hint = "name one aggregate, as in _measure=belopp__sum or _measure=__count";
         let table = OpenTable::from(Arc::clone(&source));
-        let conditions = question.take_conditions(Some(&table))?;
+        let conditions = table_request.take_conditions(Some(&table))?;
         table.require(&conditions)?;
-        let mut request = question.request(&table)?;
+        let mut request = table_request.request(&table)?;
         if request.is_grouped() {
-            return Err(ApiError::bad_request("a comparison takes no groups or aggregates", hint));
+            return Err(ApiError::bad_request(
+                "a comparison takes no groups or aggregates",
+                HINT_MEASURE,
+            ));
         }
-        request.warnings = question.ignored();
+        request.warnings = table_request.ignored();
 
         let measure = match measure {
+            Some(key) => parse_measure(&table, &key)?,
             None => default_measure(&source),
-            Some(key) => {
-                // The measure is parsed as a query parameter without a value, such as
-                // `belopp__sum=`.
-                let parsed = table
-                    .request([(&*key, "")])
-                    .ok()
-                    .and_then(|mut request| request.aggregates.pop());
-                parsed
-                    .ok_or_else(|| ApiError::bad_request("the measure is not an aggregate", hint))?
-            }
         };
-        let (method, origin) =
+        let (method, population_source) =
             self.comparison_method(&source, compared_as.as_deref(), similar_to).await?;
 
         blocking_query(move || -> ApiResult<_> {
             let mut figures = Figures::new(&source, &request, &measure, &method)?;
             figures.sort_by_size();
-            let Figures { all, mut basis, population, compared, .. } = figures;
-            basis.warnings.extend(
-                method.population.iter().flat_map(|table| table.outline().warnings()).cloned(),
-            );
-            conditions.refuse_doubts(&basis)?;
-
-            let organisations = source.organisations();
-            let figures = all.into_iter().map(|figure| PublisherFigure {
-                code: organisations
-                    .get(&*figure.publisher)
-                    .and_then(|organisation| organisation.area.clone()?.code),
-                inhabitants: population.inhabitants.get(&figure.publisher).copied(),
-                publisher: figure.publisher,
-                value: figure.value,
-                total: figure.total,
-            });
-            Ok(PublisherComparison {
-                measure: measure.key(),
-                figures: figures.collect(),
-                earlier_days: compared.map(|[earlier, _]| intervals(&earlier)),
-                population: origin.map(|source| PopulationOrigin {
-                    source,
-                    column: population.column,
-                    year: population.year,
-                }),
-                basis: basis.publishers,
-                warnings: basis.warnings,
-                notes: basis.notes,
-                partial: source.is_partial(),
-                version: source.version.clone(),
-            })
+            if let Some(population) = &method.population {
+                figures.basis.warnings.extend(population.outline().warnings().iter().cloned());
+            }
+            conditions.refuse_doubts(&figures.basis)?;
+            Ok(PublisherComparison::new(&source, &measure, figures, population_source))
         })
         .await
     }

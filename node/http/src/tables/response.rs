@@ -81,23 +81,27 @@ pub(crate) fn too_long(limit: &str) -> ApiError {
 
 /// Returns the headers that name the files and the editions of a result, except in combined tables.
 pub(crate) fn edition_headers(table: &OpenTable) -> HeaderMap {
-    let read = match table.sql() {
+    let files_read = match table.sql() {
         Some(sql) => sql.files_and_editions().collect(),
         None => Vec::from_iter(table.file_and_edition()),
     };
-    let (files, editions): (Vec<_>, Vec<_>) =
-        read.into_iter().map(|(file, edition)| (url::segment(file), edition.to_string())).unzip();
+    let (files, editions): (Vec<_>, Vec<_>) = files_read
+        .into_iter()
+        .map(|(file, edition)| (url::segment(file), edition.to_string()))
+        .unzip();
 
-    let mut facts = vec![
+    let mut headers = vec![
         (FILE, files.join(", ")),
         (EDITION, editions.join(", ")),
         (PARTIAL, table.is_partial().to_string()),
     ];
-    facts.extend(
+    headers.extend(
         table.notices().part_of.iter().map(|table| (PART_OF, url::segment(&table.address))),
     );
-    facts.retain(|(_, list)| (1..=LIST_BYTES_MAX).contains(&list.len()));
-    facts.into_iter().filter_map(|(name, value)| Some((name, value.parse().ok()?))).collect()
+
+    // An empty list is left out, and so is one that is too long for a reverse proxy.
+    headers.retain(|(_, list)| (1..=LIST_BYTES_MAX).contains(&list.len()));
+    headers.into_iter().filter_map(|(name, value)| Some((name, value.parse().ok()?))).collect()
 }
 
 /// Returns the headers with an answer's edition and warnings, for APIs that have no place for them.

@@ -6,7 +6,7 @@ use dela_protocol::api::{SqlQuery, SqlTable};
 use dela_tables::sql::SqlError;
 
 use crate::app::App;
-use crate::error::ApiResult;
+use crate::error::{ApiError, ApiResult};
 use crate::limits::acquire_permit;
 use crate::request::blocking_query;
 use crate::request::table::{EDITION, TableRequest};
@@ -39,27 +39,27 @@ impl App {
         self.sql.admit(query)?;
         let mut tables = Vec::new();
         for (name, table) in &query.tables {
-            let table = Box::pin(self.named_table(table.clone(), is_complete)).await.map_err(
-                |mut error| {
-                    error.problem.detail = format!("{name}: {}", error.problem.detail);
-                    error
-                },
-            );
-            tables.push((name.clone(), table?));
+            let name_the_table = |mut error: ApiError| {
+                error.problem.detail = format!("{name}: {}", error.problem.detail);
+                error
+            };
+            let opened = Box::pin(self.open_sql_table(table.clone(), is_complete)).await;
+            tables.push((name.clone(), opened.map_err(name_the_table)?));
         }
         Ok(tables)
     }
 
-    async fn named_table(&self, named: SqlTable, is_complete: bool) -> ApiResult<OpenTable> {
+    async fn open_sql_table(&self, source: SqlTable, is_complete: bool) -> ApiResult<OpenTable> {
         let mut conditions = Conditions::default();
         conditions.is_complete = is_complete;
-        if let Some(specification) = &named.specification {
-            conditions.version = named.version;
+        if let Some(specification) = &source.specification {
+            conditions.version = source.version;
             return Ok(self.combined_if(specification, &conditions).await?.into());
         }
-        let rest = Vec::from_iter(named.edition.map(|hash| (EDITION.to_owned(), hash)));
-        let request = TableRequest { file: named.file, table: named.table.map(usize::from), rest };
-        let table = self.find_table(named.dataset.unwrap_or_default().parse()?, &request).await?;
+        let rest = Vec::from_iter(source.edition.map(|hash| (EDITION.to_owned(), hash)));
+        let request =
+            TableRequest { file: source.file, table: source.table.map(usize::from), rest };
+        let table = self.find_table(source.dataset.unwrap_or_default().parse()?, &request).await?;
         table.require(&conditions)?;
         Ok(table)
     }

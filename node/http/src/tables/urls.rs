@@ -37,6 +37,7 @@ impl Extent {
 /// DuckDB and GDAL choose a reader by the extension or by the end of a URL. The path therefore has the
 /// extension of the format, and the query never ends with the name of a file.
 pub fn download(rows: &str, format: &str, parameters: &[(&str, &str)], extent: Extent) -> String {
+    // DuckDB and GDAL choose a reader by the extension, which only the endpoint `rows` can have.
     let extension = match format {
         _ if !rows.ends_with("/rows") => None,
         "csv" | "csv-semicolon" => Some("csv"),
@@ -46,6 +47,7 @@ pub fn download(rows: &str, format: &str, parameters: &[(&str, &str)], extent: E
     let path = extension.map_or_else(|| rows.to_owned(), |extension| format!("{rows}.{extension}"));
 
     let mut pairs = parameters.to_vec();
+    // They also look at the end of the URL, so the query must not end with the name of a file.
     if extension != Some(format) || extent == Extent::Available {
         pairs.push(("_format", format));
     }
@@ -59,46 +61,57 @@ pub fn download(rows: &str, format: &str, parameters: &[(&str, &str)], extent: E
 /// Builds the URLs of one dataset.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Urls<'a> {
-    pub(crate) here: &'a PublicAddress,
+    pub(crate) base_url: &'a PublicAddress,
     pub(crate) dataset: EntityId,
 }
 
 impl Urls<'_> {
-    /// A download of one among several tables would pass for the whole dataset, so it has none then.
+    /// Returns the URLs of the dataset's page, of its main table's rows, and of its download.
     pub(crate) fn of_dataset(self, groups: &FileGroups<'_>) -> DataUrls {
-        let with_tables: Vec<_> = groups.files().iter().filter(|file| file.has_table()).collect();
-        let whole =
-            groups.tables().find(|table| with_tables.iter().all(|file| table.has(&file.name)));
-
-        let mut urls = self.page();
-        urls.download_url = match (whole, with_tables.as_slice(), groups.files()) {
-            (Some(table), ..) => self.of_table(&table.address).download_url,
-            (None, &[only], _) => {
-                let address = groups.address_of(&only.name);
-                Some(url::with_query(&self.file_url(only), [(FOLLOWED_TABLE, address.as_str())]))
-            }
-            (None, _, [only]) => Some(self.file_url(only)),
-            _ => None,
-        };
         let address = groups.main_table().map(|main| match main {
             Addressed::File(file) => groups.address_of(&file.name),
             Addressed::Table(table) => table.address,
         });
+
+        let mut urls = self.page();
+        urls.download_url = self.whole_dataset_download(groups);
         urls.rows_url = address.as_ref().and_then(|address| self.of_table(address).rows_url);
         urls.address = address;
         urls
     }
 
+    /// A download of one among several tables would pass for the whole dataset, so it has none then.
+    fn whole_dataset_download(self, groups: &FileGroups<'_>) -> Option<String> {
+        let table_files: Vec<_> = groups.files().iter().filter(|file| file.has_table()).collect();
+        let table_of_all_files =
+            groups.tables().find(|table| table_files.iter().all(|file| table.has(&file.name)));
+        if let Some(table) = table_of_all_files {
+            return self.of_table(&table.address).download_url;
+        }
+
+        if let [only_table_file] = table_files.as_slice() {
+            // The URL follows the table, so that it still has all rows when more files are added.
+            let address = groups.address_of(&only_table_file.name);
+            let file_url = self.file_url(only_table_file);
+            return Some(url::with_query(&file_url, [(FOLLOWED_TABLE, address.as_str())]));
+        }
+        match groups.files() {
+            [only_file] => Some(self.file_url(only_file)),
+            _ => None,
+        }
+    }
+
     /// Returns the URLs of the table with this address.
     pub(crate) fn of_table(self, address: &str) -> DataUrls {
-        let Self { here, dataset } = self;
-        let named = |path: String| here.of(&url::with_query(&path, [("_file", address)]));
+        let Self { base_url, dataset } = self;
+        let url_with_file =
+            |path: String| base_url.of(&url::with_query(&path, [("_file", address)]));
         let mut urls = DataUrls::default();
-        urls.page_url = named(format!("/dataset/{dataset}/table"));
+        urls.page_url = url_with_file(format!("/dataset/{dataset}/table"));
         let rows = format!("/api/v1/datasets/{dataset}/rows");
         urls.download_url =
-            Some(here.of(&download(&rows, "csv", &[("_file", address)], Extent::Whole)));
-        urls.rows_url = Some(named(rows));
+            Some(base_url.of(&download(&rows, "csv", &[("_file", address)], Extent::Whole)));
+        urls.rows_url = Some(url_with_file(rows));
         urls.address = Some(address.to_owned());
         urls
     }
@@ -112,12 +125,12 @@ impl Urls<'_> {
     }
 
     fn file_url(self, file: &DataFile) -> String {
-        self.here.of(&format!("/dataset/{}/file/{}", self.dataset, url::segment(&file.name)))
+        self.base_url.of(&format!("/dataset/{}/file/{}", self.dataset, url::segment(&file.name)))
     }
 
     fn page(self) -> DataUrls {
         let mut urls = DataUrls::default();
-        urls.page_url = self.here.of(&format!("/dataset/{}", self.dataset));
+        urls.page_url = self.base_url.of(&format!("/dataset/{}", self.dataset));
         urls
     }
 }

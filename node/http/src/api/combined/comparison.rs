@@ -6,7 +6,7 @@ use axum::Json;
 use axum::http::{HeaderMap, Uri};
 use axum::response::{IntoResponse as _, Response};
 
-use super::{SourceParameters, describe, refuse_file_parameters};
+use super::{SourceParameters, add_table_headers, refuse_file_parameters};
 use crate::app::App;
 use crate::error::ApiResult;
 use crate::public_url::PublicAddress;
@@ -56,27 +56,27 @@ struct ComparisonParameters {
 pub(super) async fn comparison(
     app: App,
     Segment(id): Segment,
-    here: PublicAddress,
+    base_url: PublicAddress,
     uri: Uri,
     headers: HeaderMap,
 ) -> Response {
-    let inputs = Version::of("comparison").with(here.of(&uri.to_string()));
-    let result = compare(app.clone(), id.clone(), here, uri);
-    let compute = Box::pin(async { result.await.into_response() });
-    app.once_per_version(Subject::Comparison(id), inputs, &headers, compute).await
+    let request_version = Version::of("comparison").with(base_url.of(&uri.to_string()));
+    let comparison = compare(app.clone(), id.clone(), base_url, uri);
+    let compute = Box::pin(async { comparison.await.into_response() });
+    app.once_per_version(Subject::Comparison(id), request_version, &headers, compute).await
 }
 
 async fn compare(
     app: App,
     id: String,
-    here: PublicAddress,
+    base_url: PublicAddress,
     uri: Uri,
 ) -> ApiResult<(HeaderMap, Json<PublisherComparison>)> {
-    let mut question = TableRequest::read(uri.query().unwrap_or_default())?;
-    refuse_file_parameters(&mut question)?;
-    let combined = app.combined_if(&id, &question.conditions()?).await?;
-    let result = Box::pin(app.compare_publishers(Arc::clone(&combined), question)).await?;
+    let mut table_request = TableRequest::read(uri.query().unwrap_or_default())?;
+    refuse_file_parameters(&mut table_request)?;
+    let combined = app.combined_if(&id, &table_request.conditions()?).await?;
+    let result = Box::pin(app.compare_publishers(Arc::clone(&combined), table_request)).await?;
     let mut headers = HeaderMap::new();
-    describe(&combined, &here, &mut headers);
+    add_table_headers(&combined, &base_url, &mut headers);
     Ok((headers, Json(result)))
 }

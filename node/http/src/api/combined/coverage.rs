@@ -11,7 +11,7 @@ use dela_tables::specification::Report;
 use serde::Serialize;
 use utoipa::ToSchema;
 
-use super::describe;
+use super::add_table_headers;
 use crate::api::rows::SHORT;
 use crate::app::App;
 use crate::error::{ApiError, ApiResult};
@@ -135,9 +135,10 @@ impl Coverage {
     /// Describes a combined table. The short form lists fewer editions, and adds an entry for each
     /// dataset.
     fn of(combined: &CombinedTable, is_short: bool) -> Self {
-        let listed = if is_short { CombinedSources::SHORT_LIST_MAX } else { usize::MAX };
-        let datasets = combined.sources.chunk_by(|a, b| a.participant.named == b.participant.named);
-        let editions = combined.sources.iter().take(listed).map(|source| CoveredEdition {
+        let editions_max = if is_short { CombinedSources::SHORT_LIST_MAX } else { usize::MAX };
+        let sources_by_dataset =
+            combined.sources.chunk_by(|a, b| a.participant.named == b.participant.named);
+        let editions = combined.sources.iter().take(editions_max).map(|source| CoveredEdition {
             edition: source.view(),
             duplicates: source.duplicates,
             report: Report::clone(&source.report),
@@ -171,7 +172,7 @@ impl Coverage {
             publishers: combined.publishers() as u64,
             licences: combined.licences(),
             editions: editions.collect(),
-            datasets: is_short.then(|| datasets.filter_map(CoveredDataset::of).collect()),
+            datasets: is_short.then(|| sources_by_dataset.filter_map(CoveredDataset::of).collect()),
             missing: combined.missing.iter().map(MissingData::view).collect(),
             missing_records: missing_records.collect(),
             skipped: skipped.collect(),
@@ -200,7 +201,7 @@ impl Coverage {
 pub(crate) async fn coverage(
     app: App,
     Segment(id): Segment,
-    here: PublicAddress,
+    base_url: PublicAddress,
     mut parameters: Parameters,
 ) -> ApiResult<Response> {
     let is_short = parameters.flag(SHORT)?;
@@ -210,7 +211,7 @@ pub(crate) async fn coverage(
         let body = serde_json::to_vec(&Coverage::of(&combined, is_short));
         let body = body.map_err(|error| ApiError::internal(&error))?;
         let mut response = ([(CONTENT_TYPE, "application/json")], body).into_response();
-        describe(&combined, &here, response.headers_mut());
+        add_table_headers(&combined, &base_url, response.headers_mut());
         Ok::<_, ApiError>(response)
     })
     .await

@@ -25,24 +25,26 @@ impl App {
         shared: &SharedEdition,
         request: Request,
     ) -> ApiResult<Response> {
-        let SharedEdition { named, edition, .. } = shared;
+        let SharedEdition { named: dataset, edition, .. } = shared;
         let media_type = edition.media_type.parse().unwrap_or(APPLICATION_OCTET_STREAM);
-        let path = if let Some(cache) = self.file_cache.as_ref()
-            && named.agency != self.index.own()
-        {
-            let mut path = self.local_copy(cache, shared).await?;
-            if path.is_none() {
-                let selection = Selection::of(request.headers(), edition.bytes);
-                if let Some(file) = cache.open(*named, edition, selection.start()).await? {
-                    let body = |range| Body::from_stream(file.read(range));
-                    return Ok(selection.respond(&media_type, body));
+        let is_foreign = dataset.agency != self.index.own();
+
+        let path = if is_foreign && let Some(cache) = &self.file_cache {
+            if let Some(path) = self.local_copy(cache, shared).await? {
+                Some(path)
+            } else {
+                // The file is sent while it arrives from other nodes, unless it is complete by now.
+                let range = Selection::of(request.headers(), edition.bytes);
+                if let Some(arriving) = cache.open(*dataset, edition, range.start()).await? {
+                    let body = |bytes| Body::from_stream(arriving.read(bytes));
+                    return Ok(range.respond(&media_type, body));
                 }
-                path = cache.files().find(&edition.file);
+                cache.files().find(&edition.file)
             }
-            path
         } else {
-            self.shelf(shared).await?.find(&edition.file)
+            self.intact_folder(shared).await?.find(&edition.file)
         };
+
         let path = path.ok_or_else(ApiError::file_removed)?;
         Box::pin(stored_file::send(&path, &media_type, request)).await
     }
@@ -53,16 +55,16 @@ impl App {
         cache: &FileCache,
         shared: &SharedEdition,
     ) -> ApiResult<Option<PathBuf>> {
-        let own = self.publisher.files().clone();
+        let own_files = self.publisher.files().clone();
         let cache = cache.clone();
-        let named = shared.named;
+        let dataset = shared.named;
         let file = shared.edition.file;
         let bytes = shared.edition.bytes;
 
         blocking(move || {
-            Ok::<_, CacheError>(if own.condition(&file) == Condition::Intact {
-                own.find(&file)
-            } else if cache.has_intact(named, &file)? {
+            Ok::<_, CacheError>(if own_files.condition(&file) == Condition::Intact {
+                own_files.find(&file)
+            } else if cache.has_intact(dataset, &file)? {
                 cache.files().find(&file)
             } else {
                 cache.intact_replica(&file, bytes)

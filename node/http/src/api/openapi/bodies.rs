@@ -61,7 +61,7 @@ fn standard_schemas() -> [(&'static str, Value); 6] {
     ]
 }
 
-/// Adds the schemas that [`describe`] refers to.
+/// Adds the schemas that [`replace_placeholders`] refers to.
 pub(super) fn add_schemas(components: &mut Components) {
     for (name, schema) in standard_schemas() {
         let schema = serde_json::from_value(schema).expect("these are valid schemas");
@@ -82,9 +82,9 @@ pub(super) fn remove_null_defaults(components: &mut Components) {
 }
 
 /// Replaces the placeholders in an operation's annotation: `Vec<u8>` and `Object`.
-pub(super) fn describe(path: &str, operation: &mut Operation) {
+pub(super) fn replace_placeholders(path: &str, operation: &mut Operation) {
     if let Some(RefOr::T(body)) = &mut operation.request_body {
-        // These detect the format of a file.
+        // These endpoints detect the format of a file, so they accept any bytes.
         if matches!(path, "/api/v1/imports" | "/api/v1/check") {
             body.content.insert(BYTES.to_owned(), Content::new(Some(Vec::<u8>::schema())).into());
         }
@@ -95,18 +95,22 @@ pub(super) fn describe(path: &str, operation: &mut Operation) {
     for response in operation.responses.responses.values_mut() {
         let RefOr::T(response) = response else { continue };
         for (media_type, content) in &mut response.content {
-            let object = match path {
-                _ if media_type == "application/geo+json" => "FeatureCollection",
-                "/api/v1/datasets/{id}/schema" | "/api/v1/specifications/{id}/schema.json" => {
-                    "TableSchema"
-                }
-                "/data.json" => "DataJson",
-                "/rowstore/dataset/{id}" => "RowStorePage",
-                "/rowstore/dataset/{id}/{form}" => "RowStoreForm",
-                _ => "JsonDocument",
-            };
-            replace_placeholder(content, object);
+            replace_placeholder(content, response_schema_name(path, media_type));
         }
+    }
+}
+
+/// Returns the name of the schema for an `Object` in a response.
+fn response_schema_name(path: &str, media_type: &str) -> &'static str {
+    if media_type == "application/geo+json" {
+        return "FeatureCollection";
+    }
+    match path {
+        "/api/v1/datasets/{id}/schema" | "/api/v1/specifications/{id}/schema.json" => "TableSchema",
+        "/data.json" => "DataJson",
+        "/rowstore/dataset/{id}" => "RowStorePage",
+        "/rowstore/dataset/{id}/{form}" => "RowStoreForm",
+        _ => "JsonDocument",
     }
 }
 
@@ -114,6 +118,7 @@ pub(super) fn describe(path: &str, operation: &mut Operation) {
 fn replace_placeholder(content: &mut RefOr<Content>, object_name: &str) {
     let RefOr::T(Content { schema: Some(schema), .. }) = content else { return };
     match schema {
+        // utoipa describes `Vec<u8>` as an array, but the body is raw bytes.
         RefOr::T(Schema::Array(_)) => {
             let format = SchemaFormat::KnownFormat(KnownFormat::Binary);
             *schema = ObjectBuilder::new().schema_type(Type::String).format(Some(format)).into();

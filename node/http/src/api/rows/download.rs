@@ -51,7 +51,7 @@ impl Format {
     }
 
     /// Returns the media type and, unless the format is shown in place, the file name extension.
-    const fn names(self) -> (&'static str, Option<&'static str>) {
+    const fn media_type_and_extension(self) -> (&'static str, Option<&'static str>) {
         match self {
             Self::Rows(ExportFormat::JsonLines | ExportFormat::TypedJsonLines) => {
                 ("application/x-ndjson", None)
@@ -81,22 +81,22 @@ pub(super) struct Download {
 impl Download {
     /// Responds with the result. The caller adds the headers of the summary.
     pub(super) async fn respond(self: Arc<Self>, parts: &Parts) -> ApiResult<Response> {
-        let this = Arc::clone(&self);
-        let small = blocking_query(move || this.write_if_small()).await?;
-        let mut response = match small {
+        let download = Arc::clone(&self);
+        let small_result = blocking_query(move || download.write_if_small()).await?;
+        let mut response = match small_result {
             Some(bytes) => Response::new(Body::from(bytes)),
             None if parts.method == Method::HEAD => Response::new(omitted_body()),
             // The cursor is not kept meanwhile, so a request that waits takes no memory.
             None => Arc::clone(&self).respond_large(parts.version).await?,
         };
         response.headers_mut().insert(ACCEPT_RANGES, HeaderValue::from_static("none"));
-        self.describe(&mut response);
+        self.set_content_headers(&mut response);
         Ok(response)
     }
 
     /// Sets the media type and the file name.
-    pub(super) fn describe(&self, response: &mut Response) {
-        let (media_type, extension) = self.format.names();
+    pub(super) fn set_content_headers(&self, response: &mut Response) {
+        let (media_type, extension) = self.format.media_type_and_extension();
         let stem = self.table.download_stem();
         // JSON Lines are normally shown in place. A partial table gets a file name, because the
         // name marks it as partial.
@@ -114,21 +114,22 @@ impl Download {
     /// Returns the whole result if it is small.
     pub(super) fn write_if_small(&self) -> ApiResult<Option<Vec<u8>>> {
         let is_large = self.summary.cells > SMALL_CELLS_MAX;
-        if is_large && self.format != Format::Xlsx {
-            return Ok(None);
+        if let Format::Rows(format) = self.format {
+            if is_large {
+                return Ok(None);
+            }
+            let cursor = self.reader.rows()?;
+            return Ok(Export::at_once(cursor, format, &self.source.metadata(), SMALL_BYTES_MAX)?);
         }
+
+        // A result that does not fit a sheet is refused before it waits for a download permit.
         let cursor = self.reader.rows()?;
-        if self.format == Format::Xlsx {
-            workbook::check_fit(&cursor)?;
-        }
+        workbook::check_fit(&cursor)?;
         if is_large {
             return Ok(None);
         }
 
-        if let Format::Rows(format) = self.format {
-            return Ok(Export::at_once(cursor, format, &self.source.metadata(), SMALL_BYTES_MAX)?);
-        }
-        let mut workbook = self.workbook(&cursor, None)?;
+        let mut workbook = self.start_workbook(&cursor, None)?;
         let Some(batch) = cursor.into_batch(SMALL_BYTES_MAX)? else { return Ok(None) };
         let mut bytes = Vec::new();
         workbook.push(&batch)?;
@@ -147,8 +148,10 @@ impl Download {
             };
             return spooled(files, &stop, permit, write).await;
         };
+
+        // The permit moves with the work, so that it is held even if the client disconnects.
         let start = move || {
-            let export = Export::new(self.open()?, format, &self.source.metadata())?;
+            let export = Export::new(self.open_cursor()?, format, &self.source.metadata())?;
             Ok::<_, ApiError>((export, permit))
         };
         let (mut export, permit) = spawn_blocking(start).await??;
@@ -156,7 +159,7 @@ impl Download {
     }
 
     /// Runs the query, unless its result is too large.
-    fn open(&self) -> ApiResult<Cursor> {
+    fn open_cursor(&self) -> ApiResult<Cursor> {
         let format = match self.format {
             Format::Rows(format) => Some(format),
             Format::Xlsx => None,
@@ -167,7 +170,7 @@ impl Download {
 
     /// Writes the whole result to a file that `watchdog` watches.
     pub(super) fn write_to(&self, watchdog: &Watchdog, file: impl Write + Send) -> ApiResult<()> {
-        let mut cursor = self.open()?;
+        let mut cursor = self.open_cursor()?;
         let mut out = BufWriter::new(file);
         if let Format::Rows(format) = self.format {
             let mut export = Export::new(cursor, format, &self.source.metadata())?;
@@ -175,7 +178,7 @@ impl Download {
                 out.write_all(&chunk).map_err(|error| watchdog.explain(&error))?;
             }
         } else {
-            let mut workbook = self.workbook(&cursor, Some(watchdog))?;
+            let mut workbook = self.start_workbook(&cursor, Some(watchdog))?;
             while let Some(batch) = cursor.next_batch()? {
                 workbook.push(&batch)?;
             }
@@ -184,7 +187,7 @@ impl Download {
         out.flush().map_err(|error| watchdog.explain(&error))
     }
 
-    fn workbook<'w>(
+    fn start_workbook<'w>(
         &self,
         cursor: &Cursor,
         watchdog: Option<&'w Watchdog>,

@@ -5,6 +5,7 @@ use dela_tables::{Csv, ExportFormat};
 
 use super::download::Format;
 use crate::error::ApiResult;
+use crate::request::Parameters;
 use crate::request::table::{ESCAPE_FORMULAS, TableRequest};
 
 /// The parameter that requests the short form of a response.
@@ -39,28 +40,33 @@ impl RowOptions {
     /// sets the format, and `_format` can then only choose a variant of it.
     pub(crate) fn read(uri: &Uri) -> ApiResult<(Self, TableRequest)> {
         let endpoint = uri.path().rsplit('/').next().unwrap_or_default();
-        // Without an extension, the empty prefix allows every format.
         let extension = endpoint.strip_prefix("rows.").unwrap_or_default();
-        let allowed: Vec<_> =
-            FORMATS.into_iter().filter(|(name, _)| name.starts_with(extension)).collect();
-        let default = allowed.first().and_then(|(_, format)| *format);
 
-        let mut question = TableRequest::read(uri.query().unwrap_or_default())?;
-        let options = question.options(|given| {
-            let escapes_formulas = given.flag(ESCAPE_FORMULAS)?;
-            let is_typed = given.flag("_typed")?;
-            let mut format = match given.word("_format", &allowed)?.unwrap_or(default) {
-                Some(Format::Rows(ExportFormat::Csv(csv))) if escapes_formulas => {
-                    Some(Format::Rows(ExportFormat::SpreadsheetCsv(csv)))
-                }
-                other => other,
-            };
-            if is_typed && let Some(Format::Rows(rows)) = &mut format {
-                *rows = rows.typed();
+        let mut table_request = TableRequest::read(uri.query().unwrap_or_default())?;
+        let options =
+            table_request.options(|parameters| Self::from_parameters(parameters, extension))?;
+        Ok((options, table_request))
+    }
+
+    fn from_parameters(parameters: &mut Parameters, extension: &str) -> ApiResult<Self> {
+        // `rows.csv` allows `csv` and `csv-semicolon`. Without an extension, every format is allowed.
+        let allowed_formats: Vec<_> =
+            FORMATS.into_iter().filter(|(name, _)| name.starts_with(extension)).collect();
+        let default_format = allowed_formats.first().and_then(|(_, format)| *format);
+
+        let escapes_formulas = parameters.flag(ESCAPE_FORMULAS)?;
+        let is_typed = parameters.flag("_typed")?;
+        let mut format = parameters.word("_format", &allowed_formats)?.unwrap_or(default_format);
+        if let Some(Format::Rows(export_format)) = &mut format {
+            if escapes_formulas && let ExportFormat::Csv(dialect) = *export_format {
+                *export_format = ExportFormat::SpreadsheetCsv(dialect);
             }
-            let is_short = given.flag(SHORT)?;
-            Ok(Self { format, is_typed, is_short })
-        });
-        Ok((options?, question))
+            if is_typed {
+                *export_format = export_format.typed();
+            }
+        }
+
+        let is_short = parameters.flag(SHORT)?;
+        Ok(Self { format, is_typed, is_short })
     }
 }

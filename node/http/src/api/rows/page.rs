@@ -81,6 +81,19 @@ struct ResultColumn<'a> {
     odd_cells: Option<usize>,
 }
 
+impl<'a> ResultColumn<'a> {
+    fn of(field: &'a Field) -> Self {
+        let odd_cells = field.odd_cells();
+        Self {
+            name: field.key(),
+            kind: field.column().kind(),
+            unit: field.column().unit(),
+            description: field.column().description(),
+            odd_cells: (odd_cells > 0).then_some(odd_cells),
+        }
+    }
+}
+
 /// A warning about a result.
 #[derive(Debug, Serialize, ToSchema)]
 pub(in crate::api) struct ResultWarning {
@@ -289,10 +302,10 @@ fn origin_json(table: &OpenTable, is_short: bool) -> ApiResult<Cow<'_, str>> {
         Origin::Edition(shared, index) => {
             let mut origin =
                 FileOrigin::new(&shared.name, shared.edition.file, *index, table.version());
-            origin.part_of = table.notices().part_of.as_ref().map(|whole| ContainingTable {
-                name: &whole.name,
-                address: &whole.address,
-                files: whole.files,
+            origin.part_of = table.notices().part_of.as_ref().map(|containing| ContainingTable {
+                name: &containing.name,
+                address: &containing.address,
+                files: containing.files,
             });
             to_json(&origin)?.into()
         }
@@ -301,7 +314,7 @@ fn origin_json(table: &OpenTable, is_short: bool) -> ApiResult<Cow<'_, str>> {
 }
 
 /// Returns the fields of a JSON object without its braces.
-fn fields_of(object: &str) -> &str {
+fn without_braces(object: &str) -> &str {
     object.strip_prefix('{').and_then(|fields| fields.strip_suffix('}')).unwrap_or(object)
 }
 
@@ -323,40 +336,37 @@ pub(super) fn body(
     let warnings = answer.warnings().into_iter().map(ResultWarning::from);
     let notes: Vec<_> = answer.notes().into_iter().map(ResultWarning::from).collect();
     let cursor = answer.cursor;
-    let columns = cursor.fields().iter().map(|field| ResultColumn {
-        name: field.key(),
-        kind: field.column().kind(),
-        unit: field.column().unit(),
-        description: field.column().description(),
-        odd_cells: Some(field.odd_cells()).filter(|count| *count > 0),
-    });
-
+    let basis = answer.basis.publishers;
     let head = to_json(&ResultHead {
         total: cursor.total(),
         next: links.next,
         citation_url: links.citation,
-        columns: columns.collect(),
+        columns: cursor.fields().iter().map(ResultColumn::of).collect(),
         schema_status: table.outline().status(),
         warnings: warnings.collect(),
         notes: (!notes.is_empty()).then_some(notes),
         totals: totals_json(cursor.totals()).map_err(|error| ApiError::internal(&error))?,
         left_out: cursor.left_out(),
         matching_rows: request.is_grouped().then(|| cursor.matching_rows()),
-        basis: Some(answer.basis.publishers).filter(|basis| !basis.is_empty()),
+        basis: (!basis.is_empty()).then_some(basis),
     })?;
 
     let fields = cursor.fields().to_vec();
     let batch = cursor.into_batch(ANSWER_BYTES_MAX)?.ok_or_else(|| too_long("_limit"))?;
-    let mut body = ResponseBuffer::default();
+    let origin = origin_json(table, is_short)?;
+
     // The response is one object, with the fields of the head and of the origin before the rows.
-    write!(body, "{{{},{},\"rows\":", fields_of(&head), fields_of(&origin_json(table, is_short)?))
-        .and_then(|()| match table.sql() {
-            Some(_) => write_lists(&batch, &fields, &mut body),
-            None if is_typed => write_typed_json(&batch, &fields, &mut body),
-            None => write_json(&batch.page(), &mut body),
-        })
-        .and_then(|()| body.write_all(b"}"))
-        .map_err(|_| too_long("_limit"))?;
+    let write_object = |out: &mut ResponseBuffer| {
+        write!(out, "{{{},{},\"rows\":", without_braces(&head), without_braces(&origin))?;
+        match table.sql() {
+            Some(_) => write_rows_as_lists(&batch, &fields, out)?,
+            None if is_typed => write_typed_json(&batch, &fields, out)?,
+            None => write_json(&batch.page(), out)?,
+        }
+        out.write_all(b"}")
+    };
+    let mut body = ResponseBuffer::default();
+    write_object(&mut body).map_err(|_| too_long("_limit"))?;
     Ok(body.0)
 }
 
@@ -364,15 +374,24 @@ pub(super) fn body(
 fn totals_json(totals: &[(Field, String)]) -> std::io::Result<Option<Box<RawValue>>> {
     let mut row = BTreeMap::new();
     for (field, cell) in totals {
+        // Raw JSON keeps all the digits, which a float would round.
         let mut number = Vec::new();
         write_json_value(field.column(), cell, &mut number)?;
         row.insert(field.key(), serde_json::from_slice::<Box<RawValue>>(&number)?);
     }
-    Ok((!row.is_empty()).then(|| serde_json::value::to_raw_value(&row)).transpose()?)
+
+    if row.is_empty() {
+        return Ok(None);
+    }
+    Ok(Some(serde_json::value::to_raw_value(&row)?))
 }
 
 /// Writes rows as a JSON list of lists.
-fn write_lists(batch: &Batch, fields: &[Field], out: &mut ResponseBuffer) -> std::io::Result<()> {
+fn write_rows_as_lists(
+    batch: &Batch,
+    fields: &[Field],
+    out: &mut ResponseBuffer,
+) -> std::io::Result<()> {
     out.write_all(b"[")?;
     for row in 0..batch.table().rows() {
         out.write_all(if row > 0 { b",\n[" } else { b"[" })?;

@@ -22,14 +22,14 @@ use crate::error::{ApiError, ApiResult};
 /// The most specifications that a file is checked against. Each check reads the whole file.
 const SPECIFICATIONS_MAX: usize = 3;
 
-/// Like [`schemas::describe`], and also reports how the file conforms. Warnings about that are
+/// Like [`schemas::describe_tables`], and also reports how the file conforms. Warnings about that are
 /// added to the plan.
-pub(crate) async fn describe(
+pub(crate) async fn describe_with_conformance(
     app: &App,
     plan: EditionPlan,
     language: Language,
 ) -> ApiResult<(EditionPlan, TableNotices)> {
-    let (mut plan, mut notices) = schemas::describe(plan).await?;
+    let (mut plan, mut notices) = schemas::describe_tables(plan).await?;
     let file = &plan.file;
     let joining = &mut plan.joining;
     let mut warnings: Vec<Warning> = Vec::new();
@@ -37,46 +37,56 @@ pub(crate) async fn describe(
     for (index, specification) in joining.specifications.iter().enumerate() {
         if index == SPECIFICATIONS_MAX {
             let detail = format!("only the first {SPECIFICATIONS_MAX} specifications are checked");
-            warnings.push(unchecked(specification, &detail));
+            warnings.push(not_checked_warning(specification, &detail));
             break;
         }
         match Box::pin(app.combiner().conformance(&specification.definition, file)).await {
             Ok(mut reports) => {
-                let is_usable =
-                    |report: &Report| report.mapping.is_usable(&specification.definition);
-                let has_usable_table = reports.iter().any(is_usable);
-                // Without a usable table, the report on the main one shows the reason.
-                reports.retain(|report| !has_usable_table || is_usable(report));
-                let conformance = summary(specification, has_usable_table, &reports, language);
+                let has_usable_table = keep_usable_if_any(&mut reports, specification);
+                let conformance =
+                    add_up_reports(specification, has_usable_table, &reports, language);
                 notices.conformance.push(conformance);
-
-                let mut seen = BTreeSet::new();
-                for warning in reports.into_iter().flat_map(|report| report.warnings) {
-                    if seen.insert((warning.code.clone(), warning.column.clone())) {
-                        warnings.push(warning);
-                    }
-                }
+                warnings.extend(distinct_warnings(reports));
             }
             Err(error) => {
-                warnings.push(unchecked(specification, &ApiError::from(error).problem.detail));
+                let detail = &ApiError::from(error).problem.detail;
+                warnings.push(not_checked_warning(specification, detail));
             }
         }
     }
 
     if !warnings.is_empty() {
         // A report repeats the reader's warnings about whole tables, which the upload lists too.
-        let listed = file.warnings(language);
+        let upload_warnings = file.warnings(language);
         warnings.retain(|warning| {
             warning.column.is_some()
-                || listed.iter().all(|listed_warning| listed_warning.rule != warning.code)
+                || upload_warnings.iter().all(|listed| listed.rule != warning.code)
         });
     }
     joining.warnings.extend(warnings.iter().map(|warning| finding(warning, "schema", language)));
     Ok((plan, notices))
 }
 
+/// Keeps only the reports on usable tables, and returns true. Without a usable table, all reports
+/// stay, because the one on the main table shows the reason.
+fn keep_usable_if_any(reports: &mut Vec<Report>, specification: &Specification) -> bool {
+    let is_usable = |report: &Report| report.mapping.is_usable(&specification.definition);
+    let has_usable_table = reports.iter().any(is_usable);
+    if has_usable_table {
+        reports.retain(is_usable);
+    }
+    has_usable_table
+}
+
+/// Returns the first warning for each code and column.
+fn distinct_warnings(reports: Vec<Report>) -> impl Iterator<Item = Warning> {
+    let mut seen = BTreeSet::new();
+    let warnings = reports.into_iter().flat_map(|report| report.warnings);
+    warnings.filter(move |warning| seen.insert((warning.code.clone(), warning.column.clone())))
+}
+
 /// Adds up the reports on the tables of one file.
-fn summary(
+fn add_up_reports(
     specification: &Specification,
     usable: bool,
     reports: &[Report],
@@ -121,7 +131,7 @@ fn add_deviation(totals: &mut Vec<ColumnDeviation>, deviation: &Deviation, langu
     totals.push(total);
 }
 
-fn unchecked(specification: &Specification, detail: &str) -> Warning {
+fn not_checked_warning(specification: &Specification, detail: &str) -> Warning {
     let title = &specification.title;
     let message = Sentence {
         swedish: format!("filen kunde inte kontrolleras mot ”{title}”: {detail}"),

@@ -19,7 +19,11 @@ const LAST_ROW: u32 = 1_048_575;
 const CELL_CHARS_MAX: usize = 16_000;
 
 /// The narrowest and the widest column of the data sheet, in characters.
-const WIDTHS: (u8, u8) = (20, 50);
+const WIDTH_CHARS_MIN: u8 = 20;
+const WIDTH_CHARS_MAX: u8 = 50;
+
+/// The number format that keeps a cell as text.
+const TEXT_FORMAT: &str = "@";
 
 const GUIDE_SHEET: Words = words("Instruktioner", "Instructions");
 const LISTS_SHEET: Words = words("Teckenförklaring", "Legend");
@@ -42,60 +46,85 @@ pub(super) fn workbook(
     language: Language,
 ) -> Result<Workbook, XlsxError> {
     let mut data = Worksheet::new();
-    let mut lists = Worksheet::new();
-    let lists_name = LISTS_SHEET.text(language);
     data.set_name("Data")?.set_freeze_panes(1, 0)?;
-    lists.set_name(lists_name)?.set_column_width(0, 32)?.set_column_width(1, 60)?;
-    write_row(&mut lists, 0, &LISTS_HEADER.map(|name| name.text(language)))?;
+    let mut legend = Legend::new(language)?;
 
-    let header = Format::new().set_num_format("@").set_bold();
-    let mut listed = 0_u32;
-    for (place, term) in (0_u16..).zip(&definition.columns) {
-        let width = u8::try_from(term.name.chars().count() + 3).unwrap_or(u8::MAX);
-        data.set_column_width(place, width.clamp(WIDTHS.0, WIDTHS.1))?;
-        data.set_column_format(place, &Format::new().set_num_format(number_format(term)))?;
-        data.write_string_with_format(0, place, cut(&term.name), &header)?;
-        if number_format(term) == "@" {
-            // Otherwise Excel offers to convert codes to numbers, which drops their zeros.
-            data.ignore_error_range(1, place, LAST_ROW, place, IgnoreError::NumberStoredAsText)?;
-        }
-
+    for (column, term) in (0_u16..).zip(&definition.columns) {
+        add_data_column(&mut data, column, term)?;
         let choices = choices(term, language);
         if choices.is_empty() {
             continue;
         }
 
-        // Row numbers in a formula start at 1, and the header comes first.
-        let first = listed + 2;
-        for choice in choices {
-            listed += 1;
-            write_row(&mut lists, listed, &[&term.name, choice])?;
-        }
-
-        let range = Formula::new(format!("='{lists_name}'!$B${first}:$B${}", listed + 1));
+        let choice_cells = legend.add_choices(term, &choices)?;
         // A deviating value is marked in the combined table, so the list only warns.
-        let list = DataValidation::new().allow_list_formula(range);
-        let list = list.set_error_style(DataValidationErrorStyle::Warning);
-        data.add_data_validation(1, place, LAST_ROW, place, &list)?;
+        let drop_down = DataValidation::new()
+            .allow_list_formula(choice_cells)
+            .set_error_style(DataValidationErrorStyle::Warning);
+        data.add_data_validation(1, column, LAST_ROW, column, &drop_down)?;
     }
 
     let mut workbook = Workbook::new();
     workbook.push_worksheet(data);
-    workbook.push_worksheet(guide(definition, about, language)?);
-    if listed > 0 {
-        workbook.push_worksheet(lists);
+    workbook.push_worksheet(guide_sheet(definition, about, language)?);
+    if legend.choice_count > 0 {
+        workbook.push_worksheet(legend.sheet);
     }
     Ok(workbook)
+}
+
+/// Sets a column's heading, width and cell format.
+fn add_data_column(sheet: &mut Worksheet, column: u16, term: &Term) -> Result<(), XlsxError> {
+    let heading_format = Format::new().set_num_format(TEXT_FORMAT).set_bold();
+    let padded_width = u8::try_from(term.name.chars().count() + 3).unwrap_or(u8::MAX);
+    sheet.set_column_width(column, padded_width.clamp(WIDTH_CHARS_MIN, WIDTH_CHARS_MAX))?;
+    sheet.set_column_format(column, &Format::new().set_num_format(number_format(term)))?;
+    sheet.write_string_with_format(0, column, cut_to_cell(&term.name), &heading_format)?;
+
+    if number_format(term) == TEXT_FORMAT {
+        // Otherwise Excel offers to convert codes to numbers, which drops their zeros.
+        sheet.ignore_error_range(1, column, LAST_ROW, column, IgnoreError::NumberStoredAsText)?;
+    }
+    Ok(())
+}
+
+/// The sheet with the allowed values, which the drop-down lists refer to.
+struct Legend {
+    sheet: Worksheet,
+    name: &'static str,
+    choice_count: u32,
+}
+
+impl Legend {
+    fn new(language: Language) -> Result<Self, XlsxError> {
+        let name = LISTS_SHEET.text(language);
+        let mut sheet = Worksheet::new();
+        sheet.set_name(name)?.set_column_width(0, 32)?.set_column_width(1, 60)?;
+        write_row(&mut sheet, 0, &LISTS_HEADER.map(|heading| heading.text(language)))?;
+        Ok(Self { sheet, name, choice_count: 0 })
+    }
+
+    /// Appends a column's allowed values, and returns a reference to their cells.
+    fn add_choices(&mut self, term: &Term, choices: &[&str]) -> Result<Formula, XlsxError> {
+        // Row numbers in a formula start at 1, and the header comes first.
+        let first_row = self.choice_count + 2;
+        for choice in choices {
+            self.choice_count += 1;
+            write_row(&mut self.sheet, self.choice_count, &[&term.name, choice])?;
+        }
+        let last_row = self.choice_count + 1;
+        Ok(Formula::new(format!("='{}'!$B${first_row}:$B${last_row}", self.name)))
+    }
 }
 
 /// Returns a column's cell format. A year or a month typed into a date cell would become a day.
 fn number_format(term: &Term) -> &'static str {
     match (term.kind, term.format) {
-        _ if !term.allowed.is_empty() => "@",
+        _ if !term.allowed.is_empty() => TEXT_FORMAT,
         (Kind::Number, _) => "General",
         (Kind::Date, Form::Day) => "yyyy-mm-dd",
         (Kind::Date, Form::Moment) => "yyyy-mm-dd hh:mm:ss",
-        _ => "@",
+        _ => TEXT_FORMAT,
     }
 }
 
@@ -106,11 +135,15 @@ fn choices(term: &Term, language: Language) -> Vec<&str> {
     term.allowed.iter().map(String::as_str).collect()
 }
 
-fn guide(definition: &Definition, about: &str, language: Language) -> Result<Worksheet, XlsxError> {
+fn guide_sheet(
+    definition: &Definition,
+    about: &str,
+    language: Language,
+) -> Result<Worksheet, XlsxError> {
     let mut sheet = Worksheet::new();
     sheet.set_name(GUIDE_SHEET.text(language))?.set_freeze_panes(1, 0)?;
-    for (place, width) in (0_u16..).zip([32, 18, 36, 90]) {
-        sheet.set_column_width(place, width)?;
+    for (column, width) in (0_u16..).zip([32, 18, 36, 90]) {
+        sheet.set_column_width(column, width)?;
     }
     write_row(&mut sheet, 0, &GUIDE_HEADER.map(|name| name.text(language)))?;
 
@@ -163,15 +196,16 @@ fn notation(term: &Term, language: Language) -> String {
 
 /// Writes a row of text cells. The first row is bold.
 fn write_row(sheet: &mut Worksheet, row: u32, cells: &[&str]) -> Result<(), XlsxError> {
-    let text = Format::new().set_num_format("@").set_text_wrap().set_align(FormatAlign::Top);
+    let text =
+        Format::new().set_num_format(TEXT_FORMAT).set_text_wrap().set_align(FormatAlign::Top);
     let format = if row == 0 { text.set_bold() } else { text };
-    for (place, cell) in (0_u16..).zip(cells) {
-        sheet.write_string_with_format(row, place, cut(cell), &format)?;
+    for (column, cell) in (0_u16..).zip(cells) {
+        sheet.write_string_with_format(row, column, cut_to_cell(cell), &format)?;
     }
     Ok(())
 }
 
-fn cut(text: &str) -> String {
+fn cut_to_cell(text: &str) -> String {
     text.chars().take(CELL_CHARS_MAX).collect()
 }
 

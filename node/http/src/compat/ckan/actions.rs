@@ -16,7 +16,7 @@ use super::CKAN_VERSION;
 use super::arguments::Arguments;
 use super::list::PackageList;
 use super::organization::{Group, GroupInFull, Organization, licences, theme_of};
-use super::package::{Package, PackageResource, file_resource_id, moment, package_of};
+use super::package::{Package, PackageResource, file_resource_id, format_time, package_of};
 use crate::ckan_query::failure::Failure;
 use crate::ckan_query::fields::{packages, select};
 use crate::public_url::PublicAddress;
@@ -163,7 +163,7 @@ const ACTIONS: &[(&str, Action, &str)] = &[
 ];
 
 /// The suffixes of the actions that change a CKAN site.
-const WRITES: [&str; 14] = [
+const WRITE_SUFFIXES: [&str; 14] = [
     "_create",
     "_update",
     "_patch",
@@ -181,7 +181,8 @@ const WRITES: [&str; 14] = [
 ];
 
 /// The prefixes of the actions that need a user account.
-const USERS: [&str; 6] = ["follow_", "unfollow_", "user_", "config_option_", "job_", "api_token_"];
+const ACCOUNT_PREFIXES: [&str; 6] =
+    ["follow_", "unfollow_", "user_", "config_option_", "job_", "api_token_"];
 
 impl Action {
     /// Finds an action by name, or returns CKAN's error for it.
@@ -189,11 +190,11 @@ impl Action {
         if let Some((_, action, _)) = ACTIONS.iter().find(|(known, ..)| *known == name) {
             return Ok(*action);
         }
-        let is_write = WRITES.iter().any(|end| name.ends_with(end))
-            || USERS.iter().any(|begin| name.starts_with(begin))
+        let is_write = WRITE_SUFFIXES.iter().any(|suffix| name.ends_with(suffix))
+            || ACCOUNT_PREFIXES.iter().any(|prefix| name.starts_with(prefix))
             || name == "bulk_update_private";
-        let is_name = name.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_');
-        if is_write && is_name {
+        let is_well_formed = name.bytes().all(|byte| byte.is_ascii_lowercase() || byte == b'_');
+        if is_write && is_well_formed {
             return Err(Failure::Denied(format!(
                 "{} is not available, because this API is read-only. Agencies publish through \
                  their own node: use `dela import`, or POST /api/v1/imports with a token",
@@ -269,32 +270,42 @@ impl Context<'_> {
         let files = self.files(entry).unwrap_or_default();
         // The entry was just read with the same marks, which are cached.
         let owner = self.index.owner_of(entry).unwrap_or_else(|_| entry.agency.clone());
+        let modified_at = self
+            .index
+            .dataset_changed_at(
+                (&entry.agency.id, &entry.id),
+                entry.signed_at,
+                &entry.resource,
+                &files,
+            )
+            .unwrap_or_else(|_| changed_at(entry.signed_at, &entry.resource, &files));
 
-        let named = (&entry.agency.id, &entry.id);
-        let changed =
-            self.index.dataset_changed_at(named, entry.signed_at, &entry.resource, &files);
-        let changed =
-            changed.unwrap_or_else(|_| changed_at(entry.signed_at, &entry.resource, &files));
+        let mut package = if files.is_empty() {
+            Package::new(entry, &owner, self.address)
+        } else {
+            self.package_with_files(entry, &owner, &files)
+        };
+        package.metadata_modified = format_time(modified_at);
+        package
+    }
 
-        if files.is_empty() {
-            let mut package = Package::new(entry, &owner, self.address);
-            package.metadata_modified = moment(changed);
-            return package;
-        }
-
+    /// Returns a package that also has a resource for each shared file.
+    fn package_with_files(&self, entry: &Entry, owner: &Agency, files: &[DataFile]) -> Package {
         let url_of = |file: &DataFile| distributions::address(self.address, &entry.id, file);
-        let resource = with_files_at(&entry.resource, &files, url_of).into_owned();
-        let mut package = Package::new(&Entry { resource, ..entry.clone() }, &owner, self.address);
-        package.metadata_modified = moment(changed);
+        let description = with_files_at(&entry.resource, files, url_of).into_owned();
+        let entry_with_files = Entry { resource: description, ..entry.clone() };
+        let mut package = Package::new(&entry_with_files, owner, self.address);
 
-        let by_url = self.files_by_url(entry, &files);
+        let dataset = (&entry.agency.id, &entry.id);
+        let files_by_url = self.files_by_url(entry, files);
         for resource in &mut package.resources {
-            let Some(file) = by_url.get(&resource.url) else { continue };
+            let Some(file) = files_by_url.get(&resource.url) else { continue };
             resource.datastore_active = file.has_table();
+
             let is_upload = resource.url == url_of(file);
-            if is_upload && let Ok(Some(changed)) = self.index.file_changed_at(named, file) {
-                resource.last_modified = Some(moment(changed));
-                resource.metadata_modified = moment(changed.max(entry.signed_at));
+            if is_upload && let Ok(Some(changed_at)) = self.index.file_changed_at(dataset, file) {
+                resource.last_modified = Some(format_time(changed_at));
+                resource.metadata_modified = format_time(changed_at.max(entry.signed_at));
             }
         }
         package
@@ -306,13 +317,13 @@ impl Context<'_> {
         entry: &Entry,
         shared: &'f [DataFile],
     ) -> BTreeMap<String, &'f DataFile> {
-        let here =
+        let by_own_url =
             shared.iter().map(|file| (distributions::address(self.address, &entry.id, file), file));
-        let linked = links(&entry.resource).into_iter().filter_map(|link| {
+        let by_link_url = links(&entry.resource).into_iter().filter_map(|link| {
             let file = shared.iter().find(|file| file.name == link.file_name)?;
             Some((link.address, file))
         });
-        here.chain(linked).collect()
+        by_own_url.chain(by_link_url).collect()
     }
 
     /// Returns the files that the agency of an entry shares with it.
@@ -321,13 +332,14 @@ impl Context<'_> {
     }
 
     fn package_show(&self, arguments: &Arguments) -> ActionResult {
-        let id =
-            arguments.either("id", "name_or_id")?.ok_or_else(|| Failure::missing("name_or_id"))?;
-        to_json(&self.package(&self.entry(&id)?))
+        let id = arguments
+            .text_or_alias("id", "name_or_id")?
+            .ok_or_else(|| Failure::missing("name_or_id"))?;
+        to_json(&self.package(&self.find_package_entry(&id)?))
     }
 
     /// Finds a package by its name.
-    fn entry(&self, name: &str) -> Result<Entry, Failure> {
+    fn find_package_entry(&self, name: &str) -> Result<Entry, Failure> {
         let entry = self.index.entry_named(name)?;
         if super::search::is_package(entry.kind) {
             return Ok(entry);
@@ -341,40 +353,41 @@ impl Context<'_> {
 
     /// Finds a resource by its id, with the entry it belongs to.
     pub(super) fn resource(&self, id: &str) -> Result<(Entry, PackageResource), Failure> {
-        let nothing = || Failure::NotFound("Resource was not found.".to_owned());
-        let entry = self.entry(&package_of(id).ok_or_else(nothing)?)?;
+        let not_found = || Failure::NotFound("Resource was not found.".to_owned());
+        let entry = self.find_package_entry(&package_of(id).ok_or_else(not_found)?)?;
         let id = id.to_ascii_lowercase();
         let files = self.files(&entry)?;
-        let by_url = self.files_by_url(&entry, &files);
+        let files_by_url = self.files_by_url(&entry, &files);
         // Release 0.1.0 listed the copy of a link as a resource of its own. Its id still resolves.
-        let is_of_copy = |url: &str| {
-            by_url.get(url).is_some_and(|file| file_resource_id(&entry.id, &file.name) == id)
+        let is_requested_copy = |url: &str| {
+            files_by_url.get(url).is_some_and(|file| file_resource_id(&entry.id, &file.name) == id)
         };
         let mut resources = self.package(&entry).resources.into_iter();
-        let found = resources.find(|resource| resource.id == id || is_of_copy(&resource.url));
-        Ok((entry, found.ok_or_else(nothing)?))
+        let found =
+            resources.find(|resource| resource.id == id || is_requested_copy(&resource.url));
+        Ok((entry, found.ok_or_else(not_found)?))
     }
 
     fn package_list(&self, arguments: &Arguments) -> ActionResult {
-        let limit = arguments.natural("limit")?.filter(|limit| *limit > 0);
-        let offset = arguments.natural("offset")?.unwrap_or(0);
+        let limit = arguments.natural_number("limit")?.filter(|limit| *limit > 0);
+        let offset = arguments.natural_number("offset")?.unwrap_or(0);
         let names = self.index.package_names(&packages(), offset, limit.unwrap_or(usize::MAX))?;
         to_json(&names)
     }
 
     fn current_packages(&self, arguments: &Arguments) -> ActionResult {
-        let limit = arguments.natural("limit")?.unwrap_or(LIMIT_MAX).min(LIMIT_MAX);
-        let page = arguments.natural("page")?.unwrap_or(1).saturating_sub(1);
-        let offset = arguments.natural("offset")?.filter(|offset| *offset > 0);
+        let limit = arguments.natural_number("limit")?.unwrap_or(LIMIT_MAX).min(LIMIT_MAX);
+        let page = arguments.natural_number("page")?.unwrap_or(1).saturating_sub(1);
+        let offset = arguments.natural_number("offset")?.filter(|offset| *offset > 0);
         if offset.is_some() && page > 0 {
             return Err(Failure::Validation("page", "Give either page or offset".to_owned()));
         }
         let offset = offset.unwrap_or(page.saturating_mul(limit));
-        self.newest(packages(), offset, limit)
+        self.newest_packages(packages(), offset, limit)
     }
 
     /// Returns the packages that match a condition, most recently changed first.
-    fn newest(&self, condition: Condition, offset: usize, limit: usize) -> ActionResult {
+    fn newest_packages(&self, condition: Condition, offset: usize, limit: usize) -> ActionResult {
         let order = vec![Order { key: Key::Signed, descending: true }];
         let selection = Selection { condition, order, offset, limit, counted: Vec::new() };
         let mut list = PackageList::new();
@@ -391,7 +404,8 @@ impl Context<'_> {
     ) -> ActionResult {
         if arguments.flag("include_datasets", false)? {
             let condition = Condition::All(vec![packages(), condition]);
-            let packages = self.newest(condition, 0, LIMIT_MAX)?;
+            let packages = self.newest_packages(condition, 0, LIMIT_MAX)?;
+            // The field is inserted before the object's closing brace.
             group.pop();
             group.extend_from_slice(b",\"packages\":");
             group.extend(packages);
@@ -402,20 +416,20 @@ impl Context<'_> {
 
     fn package_autocomplete(&self, arguments: &Arguments) -> ActionResult {
         let q = arguments.required("q")?;
-        let limit = arguments.natural("limit")?.unwrap_or(10).min(LIMIT_MAX);
+        let limit = arguments.natural_number("limit")?.unwrap_or(10).min(LIMIT_MAX);
 
-        let begins = Condition::Any(vec![
+        let starts_with_query = Condition::Any(vec![
             Condition::Begins(Term::Package, q.to_lowercase()),
             Condition::Beginning { text: q.clone(), in_title: true },
         ]);
-        let mut selection = select(Condition::All(vec![packages(), begins]), 0, limit);
+        let mut selection = select(Condition::All(vec![packages(), starts_with_query]), 0, limit);
         selection.order = vec![Order { key: Key::Score, descending: true }];
         let entries = self.index.entries(&selection)?.entries;
 
-        let shown = entries.iter().map(|entry| {
+        let suggestions = entries.iter().map(|entry| {
             let package = self.package(entry);
-            let by_name = package.name.contains(&q.to_lowercase());
-            let displayed = if by_name {
+            let matches_name = package.name.contains(&q.to_lowercase());
+            let displayed = if matches_name {
                 package.name.clone()
             } else {
                 format!("{} ({})", package.title, package.name)
@@ -423,16 +437,16 @@ impl Context<'_> {
             json!({
                 "name": package.name,
                 "title": package.title,
-                "match_field": if by_name { "name" } else { "title" },
+                "match_field": if matches_name { "name" } else { "title" },
                 "match_displayed": displayed,
             })
         });
-        to_json(&shown.collect::<Vec<_>>())
+        to_json(&suggestions.collect::<Vec<_>>())
     }
 
     fn format_autocomplete(&self, arguments: &Arguments) -> ActionResult {
         let q = arguments.required("q")?.to_lowercase();
-        let limit = arguments.natural("limit")?.unwrap_or(5);
+        let limit = arguments.natural_number("limit")?.unwrap_or(5);
         let formats = self.index.values(packages(), Term::Format)?;
         let formats = formats.into_iter().map(|(format, _)| format.to_lowercase());
         let found: Vec<_> = formats.filter(|format| format.contains(&q)).take(limit).collect();
@@ -443,28 +457,28 @@ impl Context<'_> {
         let all_fields = arguments.flag("all_fields", false)?;
         let limit_max = if all_fields { ORGANIZATIONS_IN_FULL_MAX } else { ORGANIZATIONS_MAX };
         // A limit of 0 counts as no limit given.
-        let requested_limit = arguments.natural("limit")?.filter(|limit| *limit > 0);
+        let requested_limit = arguments.natural_number("limit")?.filter(|limit| *limit > 0);
         let limit = requested_limit.unwrap_or(limit_max).min(limit_max);
-        let offset = arguments.natural("offset")?.unwrap_or(0);
-        let chosen = arguments.list("organizations")?;
-        let q = arguments.text("q")?.unwrap_or_default().to_lowercase();
+        let offset = arguments.natural_number("offset")?.unwrap_or(0);
+        let filter = GroupFilter::read(arguments, "organizations")?;
         // Any other `type` gives an empty list.
         let has_type = arguments.text("type")?.is_none_or(|kind| kind == "organization");
 
-        let mut found = self.organizations()?;
-        found.retain(|organization| {
-            has_type
-                && (chosen.is_empty() || chosen.contains(&organization.brief.name))
-                && contains(&q, &organization.brief.name, &organization.brief.title)
+        let mut organizations = self.organizations()?;
+        organizations.retain(|Organization { brief, .. }| {
+            has_type && filter.accepts(&brief.name, &brief.title)
         });
-        sort(&mut found, arguments, |organization| {
-            (&organization.brief.name, &organization.brief.title, organization.package_count)
+        sort_groups(&mut organizations, arguments, |organization| SortFields {
+            name: &organization.brief.name,
+            title: &organization.brief.title,
+            package_count: organization.package_count,
         })?;
 
-        let page = found.into_iter().skip(offset).take(limit);
+        let page = organizations.into_iter().skip(offset).take(limit);
         if all_fields {
-            let in_full: Result<Vec<_>, _> =
-                page.map(|organization| trimmed(&organization, arguments)).collect();
+            let in_full: Result<Vec<_>, _> = page
+                .map(|organization| without_excluded_fields(&organization, arguments))
+                .collect();
             return to_json(&in_full?);
         }
         to_json(&page.map(|organization| organization.brief.name).collect::<Vec<_>>())
@@ -484,10 +498,10 @@ impl Context<'_> {
 
     fn organization_show(&self, arguments: &Arguments) -> ActionResult {
         let agency = self.index.agency_entry(&arguments.required("id")?)?;
-        let own = agency.condition();
-        let count = self.count(own.clone())?;
-        let organization = trimmed(&Organization::new(&agency, count), arguments)?;
-        self.with_packages(arguments, to_json(&organization)?, own)
+        let of_agency = agency.condition();
+        let count = self.count(of_agency.clone())?;
+        let organization = without_excluded_fields(&Organization::new(&agency, count), arguments)?;
+        self.with_packages(arguments, to_json(&organization)?, of_agency)
     }
 
     /// Returns the number of packages that satisfy a condition.
@@ -498,41 +512,46 @@ impl Context<'_> {
 
     fn organization_autocomplete(&self, arguments: &Arguments) -> ActionResult {
         let q = arguments.required("q")?.to_lowercase();
-        let limit = arguments.natural("limit")?.unwrap_or(20);
+        let limit = arguments.natural_number("limit")?.unwrap_or(20);
         let all = self.organizations()?.into_iter().map(|organization| organization.brief);
-        suggestions(all.map(|brief| [brief.id, brief.name, brief.title]), &q, limit)
+        autocomplete(all.map(|brief| [brief.id, brief.name, brief.title]), &q, limit)
     }
 
     fn group_list(&self, arguments: &Arguments) -> ActionResult {
-        let chosen = arguments.list("groups")?;
-        let q = arguments.text("q")?.unwrap_or_default().to_lowercase();
+        let filter = GroupFilter::read(arguments, "groups")?;
         // A limit of 0 counts as no limit given.
-        let limit = arguments.natural("limit")?.filter(|limit| *limit > 0).unwrap_or(THEMES.len());
-        let offset = arguments.natural("offset")?.unwrap_or(0);
+        let requested_limit = arguments.natural_number("limit")?.filter(|limit| *limit > 0);
+        let limit = requested_limit.unwrap_or(THEMES.len());
+        let offset = arguments.natural_number("offset")?.unwrap_or(0);
 
-        let counts = self.index.values(packages(), Term::Theme)?;
-        let count = |code: &str| {
-            counts.iter().find(|(value, _)| value == code).map_or(0, |(_, count)| *count)
-        };
-        let all = THEMES.iter().map(|theme| GroupInFull::new(theme, count(theme.code)));
+        let mut groups = self.groups()?;
         // Any other `type` gives an empty list.
         let has_type = arguments.text("type")?.is_none_or(|kind| kind == "group");
-
-        let mut found: Vec<GroupInFull> = all
-            .filter(|listed| has_type && (chosen.is_empty() || chosen.contains(&listed.group.name)))
-            .filter(|listed| contains(&q, &listed.group.name, &listed.group.title))
-            .collect();
-        sort(&mut found, arguments, |listed| {
-            (listed.group.name.as_str(), listed.group.title.as_str(), listed.package_count)
+        groups.retain(|GroupInFull { group, .. }| {
+            has_type && filter.accepts(&group.name, &group.title)
+        });
+        sort_groups(&mut groups, arguments, |listed| SortFields {
+            name: &listed.group.name,
+            title: &listed.group.title,
+            package_count: listed.package_count,
         })?;
 
-        let page = found.into_iter().skip(offset).take(limit);
+        let page = groups.into_iter().skip(offset).take(limit);
         if arguments.flag("all_fields", false)? {
             let in_full: Result<Vec<_>, _> =
-                page.map(|listed| trimmed(&listed, arguments)).collect();
+                page.map(|listed| without_excluded_fields(&listed, arguments)).collect();
             return to_json(&in_full?);
         }
         to_json(&page.map(|listed| listed.group.name).collect::<Vec<_>>())
+    }
+
+    /// Returns a group for each theme, with its number of datasets.
+    fn groups(&self) -> Result<Vec<GroupInFull>, Failure> {
+        let counts = self.index.values(packages(), Term::Theme)?;
+        let package_count = |code: &str| {
+            counts.iter().find(|(value, _)| value == code).map_or(0, |(_, count)| *count)
+        };
+        Ok(THEMES.iter().map(|theme| GroupInFull::new(theme, package_count(theme.code))).collect())
     }
 
     fn group_show(&self, arguments: &Arguments) -> ActionResult {
@@ -541,7 +560,11 @@ impl Context<'_> {
             theme_of(&id).ok_or_else(|| Failure::NotFound("Group was not found.".to_owned()))?;
         let condition = Condition::Is(Term::Theme, theme.code.to_owned());
         let group = GroupInFull::new(theme, self.count(condition.clone())?);
-        self.with_packages(arguments, to_json(&trimmed(&group, arguments)?)?, condition)
+        self.with_packages(
+            arguments,
+            to_json(&without_excluded_fields(&group, arguments)?)?,
+            condition,
+        )
     }
 
     /// In CKAN, an organisation is a kind of group.
@@ -551,13 +574,16 @@ impl Context<'_> {
             Some(theme) => Condition::Is(Term::Theme, theme.code.to_owned()),
             None => self.index.agency_entry(&id)?.condition(),
         };
-        let limit = arguments.natural("limit")?.unwrap_or(LIMIT_MAX).min(LIMIT_MAX);
-        self.newest(Condition::All(vec![packages(), condition]), 0, limit)
+        let limit = arguments.natural_number("limit")?.unwrap_or(LIMIT_MAX).min(LIMIT_MAX);
+        self.newest_packages(Condition::All(vec![packages(), condition]), 0, limit)
     }
 }
 
 /// Returns a group or organisation without the fields that the arguments exclude.
-fn trimmed<T: Serialize>(group: &T, arguments: &Arguments) -> Result<Value, Failure> {
+fn without_excluded_fields<T: Serialize>(
+    group: &T,
+    arguments: &Arguments,
+) -> Result<Value, Failure> {
     let mut group = serde_json::to_value(group).unwrap_or_default();
     for (flag, field) in [("include_dataset_count", "package_count"), ("include_extras", "extras")]
     {
@@ -580,51 +606,78 @@ fn help_show(arguments: &Arguments) -> ActionResult {
 
 fn group_autocomplete(arguments: &Arguments) -> ActionResult {
     let q = arguments.required("q")?.to_lowercase();
-    let limit = arguments.natural("limit")?.unwrap_or(20);
+    let limit = arguments.natural_number("limit")?.unwrap_or(20);
     let all = THEMES.iter().map(Group::new);
-    suggestions(all.map(|group| [group.id, group.name, group.title]), &q, limit)
+    autocomplete(all.map(|group| [group.id, group.name, group.title]), &q, limit)
 }
 
 /// Lists the groups or organisations whose name or title contains `q`.
-fn suggestions(all: impl Iterator<Item = [String; 3]>, q: &str, limit: usize) -> ActionResult {
-    let found = all.filter(|[_, name, title]| contains(q, name, title)).take(limit);
+fn autocomplete(all: impl Iterator<Item = [String; 3]>, q: &str, limit: usize) -> ActionResult {
+    let found = all.filter(|[_, name, title]| name_or_title_contains(q, name, title)).take(limit);
     let found = found.map(|[id, name, title]| json!({ "id": id, "name": name, "title": title }));
     to_json(&found.collect::<Vec<_>>())
 }
 
-fn contains(q: &str, name: &str, title: &str) -> bool {
+fn name_or_title_contains(q: &str, name: &str, title: &str) -> bool {
     name.to_lowercase().contains(q) || title.to_lowercase().contains(q)
 }
 
-/// Sorts groups or organisations, if an order is given. `keys` returns the name, the title and the
-/// number of packages.
-fn sort<T>(
-    found: &mut [T],
+/// The arguments that select among groups or organisations.
+struct GroupFilter {
+    /// The names to list. If there are none, all are listed.
+    names: Vec<String>,
+    /// The search text, in lower case.
+    q: String,
+}
+
+impl GroupFilter {
+    fn read(arguments: &Arguments, names_argument: &'static str) -> Result<Self, Failure> {
+        let names = arguments.list(names_argument)?;
+        let q = arguments.text("q")?.unwrap_or_default().to_lowercase();
+        Ok(Self { names, q })
+    }
+
+    fn accepts(&self, name: &str, title: &str) -> bool {
+        let is_named = self.names.is_empty() || self.names.iter().any(|listed| listed == name);
+        is_named && name_or_title_contains(&self.q, name, title)
+    }
+}
+
+/// The fields that groups and organisations can be sorted by.
+struct SortFields<'a> {
+    name: &'a str,
+    title: &'a str,
+    package_count: u64,
+}
+
+/// Sorts groups or organisations, if an order is given.
+fn sort_groups<T>(
+    groups: &mut [T],
     arguments: &Arguments,
-    keys: impl Fn(&T) -> (&str, &str, u64),
+    fields_of: impl Fn(&T) -> SortFields<'_>,
 ) -> Result<(), Failure> {
-    let Some(order) = arguments.either("sort", "order_by")? else { return Ok(()) };
+    let Some(order) = arguments.text_or_alias("sort", "order_by")? else { return Ok(()) };
     let mut words = order.split_whitespace();
-    let name = words.next().unwrap_or("title");
+    let field = words.next().unwrap_or("title");
     let direction = words.next();
     if words.next().is_some() {
         return Err(Failure::Validation("sort", "Only one field can be sorted by".to_owned()));
     }
 
-    match name {
-        "name" => found.sort_by(|a, b| keys(a).0.cmp(keys(b).0)),
-        "title" => found.sort_by_cached_key(|item| keys(item).1.to_lowercase()),
-        "package_count" | "packages" => found.sort_by_key(|item| keys(item).2),
+    match field {
+        "name" => groups.sort_by(|a, b| fields_of(a).name.cmp(fields_of(b).name)),
+        "title" => groups.sort_by_cached_key(|group| fields_of(group).title.to_lowercase()),
+        "package_count" | "packages" => groups.sort_by_key(|group| fields_of(group).package_count),
         other => {
             let why = format!("Cannot sort by field `{}`", shown(other));
             return Err(Failure::Validation("sort", why));
         }
     }
 
-    let by_count = matches!(name, "package_count" | "packages");
+    let descends_by_default = matches!(field, "package_count" | "packages");
     match direction.map(str::to_ascii_lowercase).as_deref() {
-        Some("desc") => found.reverse(),
-        None if by_count => found.reverse(),
+        Some("desc") => groups.reverse(),
+        None if descends_by_default => groups.reverse(),
         None | Some("asc") => {}
         Some(_) => {
             return Err(Failure::Validation("sort", "Sort order must be asc or desc".to_owned()));

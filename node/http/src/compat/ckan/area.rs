@@ -10,7 +10,7 @@ use super::arguments::{Arguments, as_text};
 use crate::ckan_query::failure::Failure;
 use crate::request::shown;
 
-const NAME: &str = "ext_bbox";
+const EXT_BBOX: &str = "ext_bbox";
 
 /// Returns the requested area: no box, one, or two if it crosses the antimeridian.
 pub(super) fn read(arguments: &Arguments) -> Result<Vec<Bounds>, Failure> {
@@ -19,32 +19,37 @@ pub(super) fn read(arguments: &Arguments) -> Result<Vec<Bounds>, Failure> {
         return Err(Failure::Query("extras must be a JSON object".to_owned()));
     }
 
-    let mut given = arguments.value(NAME);
+    // The box is an argument of its own, or a key in `extras`.
+    let mut bbox = arguments.value(EXT_BBOX);
     for (name, value) in extras.iter().flatten() {
-        match name.as_str() {
-            _ if value.is_null() || value.as_str() == Some("") => {}
-            "ext_location" | "ext_prev_extent" => {}
-            NAME if given.is_none_or(|other| other == value) => given = Some(value),
-            NAME => return Err(Failure::Query(format!("{NAME} has two different values"))),
-            other => {
-                let why =
-                    format!("unknown key {} in extras; only {NAME} is supported", shown(other));
-                return Err(Failure::Query(why));
-            }
+        let is_unset = value.is_null() || value.as_str() == Some("");
+        // These only restore the map in ckanext-spatial's search form.
+        let has_no_effect = matches!(name.as_str(), "ext_location" | "ext_prev_extent");
+        if is_unset || has_no_effect {
+            continue;
         }
+        if name != EXT_BBOX {
+            let why =
+                format!("unknown key {} in extras; only {EXT_BBOX} is supported", shown(name));
+            return Err(Failure::Query(why));
+        }
+        if bbox.is_some_and(|earlier| earlier != value) {
+            return Err(Failure::Query(format!("{EXT_BBOX} has two different values")));
+        }
+        bbox = Some(value);
     }
 
-    let Some(value) = given else { return Ok(Vec::new()) };
-    parse(value).ok_or_else(|| {
+    let Some(bbox) = bbox else { return Ok(Vec::new()) };
+    parse_bbox(bbox).ok_or_else(|| {
         Failure::Query(format!(
             "Wrong bounding box provided: {}; write west,south,east,north in degrees, such as \
              17.8,59.2,18.3,59.5",
-            shown(&as_text(value))
+            shown(&as_text(bbox))
         ))
     })
 }
 
-fn parse(value: &Value) -> Option<Vec<Bounds>> {
+fn parse_bbox(value: &Value) -> Option<Vec<Bounds>> {
     let number = |text: &str| text.trim().parse::<f64>().ok().filter(|parsed| parsed.is_finite());
     let numbers: Vec<f64> = match value {
         Value::Array(parts) => {
@@ -61,8 +66,8 @@ fn parse(value: &Value) -> Option<Vec<Bounds>> {
     if east - west >= 360.0 {
         return Some(vec![between(-180.0, 180.0)]);
     }
-    let west = wrap(west);
-    let east = wrap(east);
+    let west = wrap_longitude(west);
+    let east = wrap_longitude(east);
     // If west is greater than east, the box crosses the antimeridian.
     Some(if west <= east {
         vec![between(west, east)]
@@ -71,6 +76,6 @@ fn parse(value: &Value) -> Option<Vec<Bounds>> {
     })
 }
 
-fn wrap(longitude: f64) -> f64 {
+fn wrap_longitude(longitude: f64) -> f64 {
     if longitude.abs() <= 180.0 { longitude } else { (longitude + 180.0).rem_euclid(360.0) - 180.0 }
 }

@@ -38,7 +38,8 @@ impl Arguments {
     fn of_body(headers: &HeaderMap, body: &Bytes) -> Result<Self, Failure> {
         let is_form = media_type(headers) == Some("application/x-www-form-urlencoded");
         // Many clients send JSON with the media type of a form.
-        if body.is_empty() || is_form && !body.trim_ascii_start().starts_with(b"{") {
+        let looks_like_json = body.trim_ascii_start().starts_with(b"{");
+        if body.is_empty() || (is_form && !looks_like_json) {
             return Self::of_pairs(body);
         }
         let invalid = |why: &str| Err(Failure::BadRequest(format!("JSON Error: {why}")));
@@ -54,23 +55,24 @@ impl Arguments {
 
     /// Reads a query string or a form.
     pub(super) fn of_pairs(encoded: &[u8]) -> Result<Self, Failure> {
-        let mut found = Map::new();
+        let mut arguments = Map::new();
         for (number, (name, value)) in form_urlencoded::parse(encoded).enumerate() {
             if number >= ARGUMENTS_MAX {
                 return Err(Failure::BadRequest(format!("more than {ARGUMENTS_MAX} arguments")));
             }
             let value = Value::String(value.into_owned());
-            match found.get_mut(&*name) {
-                None => drop(found.insert(name.into_owned(), value)),
+            // A repeated name becomes a list of its values.
+            match arguments.get_mut(&*name) {
+                None => drop(arguments.insert(name.into_owned(), value)),
                 Some(Value::Array(values)) => values.push(value),
-                Some(one) => *one = Value::Array(vec![one.take(), value]),
+                Some(first) => *first = Value::Array(vec![first.take(), value]),
             }
         }
-        Ok(Self(found))
+        Ok(Self(arguments))
     }
 
     /// Returns the arguments that have a value. Forms and clients send unset ones as empty or null.
-    pub(super) fn given(&self) -> impl Iterator<Item = (&str, &Value)> {
+    pub(super) fn with_values(&self) -> impl Iterator<Item = (&str, &Value)> {
         self.0.iter().map(|(name, value)| (name.as_str(), value)).filter(|(_, value)| is_set(value))
     }
 
@@ -80,16 +82,16 @@ impl Arguments {
     }
 
     /// Returns a text that has two names. If both are given, they must agree.
-    pub(super) fn either(
+    pub(super) fn text_or_alias(
         &self,
         name: &'static str,
         alias: &'static str,
     ) -> Result<Option<String>, Failure> {
         match (self.text(name)?, self.text(alias)?) {
-            (Some(one), Some(other)) if one != other => {
+            (Some(by_name), Some(by_alias)) if by_name != by_alias => {
                 Err(Failure::Validation(name, format!("Give either {name} or {alias}")))
             }
-            (one, other) => Ok(one.or(other)),
+            (by_name, by_alias) => Ok(by_name.or(by_alias)),
         }
     }
 
@@ -111,22 +113,22 @@ impl Arguments {
     /// Returns a list argument, which may be a list, a JSON list in a string, or words separated by
     /// commas or spaces.
     pub(super) fn list(&self, name: &'static str) -> Result<Vec<String>, Failure> {
-        let refused = || Failure::Validation(name, "Must be a list of strings".to_owned());
+        let not_a_list = || Failure::Validation(name, "Must be a list of strings".to_owned());
         let values = match self.0.get(name) {
             None | Some(Value::Null) => return Ok(Vec::new()),
             Some(Value::Array(values)) => values.clone(),
             Some(Value::String(text)) if text.trim_start().starts_with('[') => {
-                serde_json::from_str(text).map_err(|_| refused())?
+                serde_json::from_str(text).map_err(|_| not_a_list())?
             }
             Some(Value::String(text)) => {
                 let words = text.split([',', ' ']).filter(|word| !word.is_empty());
                 return Ok(words.map(str::to_owned).collect());
             }
-            Some(_) => return Err(refused()),
+            Some(_) => return Err(not_a_list()),
         };
         let texts = values.into_iter().map(|value| match value {
             Value::String(text) => Ok(text),
-            _ => Err(refused()),
+            _ => Err(not_a_list()),
         });
         texts.collect()
     }
@@ -160,14 +162,14 @@ impl Arguments {
     /// Returns the arguments as a query string, with one of them replaced.
     pub(super) fn query_with(&self, changed: &str, value: &str) -> String {
         let mut query = form_urlencoded::Serializer::new(String::new());
-        for (name, value) in self.given().filter(|(name, _)| *name != changed) {
+        for (name, value) in self.with_values().filter(|(name, _)| *name != changed) {
             query.append_pair(name, &as_text(value));
         }
         query.append_pair(changed, value).finish()
     }
 
     /// Returns a natural number.
-    pub(super) fn natural(&self, name: &'static str) -> Result<Option<usize>, Failure> {
+    pub(super) fn natural_number(&self, name: &'static str) -> Result<Option<usize>, Failure> {
         let Some(text) = self.text(name)? else { return Ok(None) };
         let number = text.trim().parse().map_err(|_| {
             let why = if text.trim().parse::<i64>().is_ok() {
@@ -240,7 +242,7 @@ mod tests {
 
         assert_eq!(arguments.text("q").unwrap().as_deref(), Some("a b"));
         assert_eq!(arguments.texts("fq").unwrap(), ["x", "y"]);
-        assert_eq!(arguments.natural("rows").unwrap(), Some(5));
+        assert_eq!(arguments.natural_number("rows").unwrap(), Some(5));
         assert_eq!(arguments.list("facet.field").unwrap(), ["tags", "groups"]);
         let default = true;
         assert!(!arguments.flag("facet", default).unwrap());
@@ -250,7 +252,7 @@ mod tests {
     fn arguments_are_read_from_a_json_body() {
         let arguments = from_body(JSON, r#"{"rows":5,"fq_list":["a"],"x":null}"#);
 
-        assert_eq!(arguments.natural("rows").unwrap(), Some(5));
+        assert_eq!(arguments.natural_number("rows").unwrap(), Some(5));
         assert_eq!(arguments.texts("fq_list").unwrap(), ["a"]);
         assert_eq!(arguments.text("x").unwrap(), None);
     }
@@ -269,8 +271,8 @@ mod tests {
     fn an_invalid_number_is_explained() {
         let arguments = from_body(JSON, r#"{"rows":-1,"start":"x"}"#);
 
-        let (_, negative) = validation_error(arguments.natural("rows"));
-        let (_, not_a_number) = validation_error(arguments.natural("start"));
+        let (_, negative) = validation_error(arguments.natural_number("rows"));
+        let (_, not_a_number) = validation_error(arguments.natural_number("start"));
 
         assert_eq!(negative, "Must be a natural number");
         assert_eq!(not_a_number, "Invalid integer: x");

@@ -8,6 +8,7 @@
 
 use dela_core::query::DatasetName;
 use dela_core::tables::{Conditions, OpenTable};
+use dela_protocol::id::EntityId;
 use dela_tables::csv_field;
 use serde_json::{Value, json};
 
@@ -45,52 +46,55 @@ enum RecordsFormat {
 }
 
 /// Finds the table of a resource, and fetches its file if the node lacks it.
-pub(super) async fn table(
+pub(super) async fn find_resource_table(
     app: &App,
     address: &PublicAddress,
     id: String,
     arguments: &Arguments,
 ) -> Result<OpenTable, Failure> {
     let index = app.index.clone();
-    let here = address.clone();
+    let base_url = address.clone();
     let find = move || {
-        let context = Context { index: &index, address: &here, table: None };
-        let found = context.resource(&id).and_then(|(entry, resource)| {
-            let files = context.files(&entry)?;
-            let file = context.files_by_url(&entry, &files).remove(&resource.url);
-            let file = file.filter(|file| file.has_table());
-            let no_table =
-                || Failure::NotFound(format!("Resource \"{}\" has no table.", shown(&id)));
-            Ok((entry.id, file.ok_or_else(no_table)?.name.clone()))
-        });
-        Ok::<_, core::convert::Infallible>(found)
+        let context = Context { index: &index, address: &base_url, table: None };
+        Ok::<_, core::convert::Infallible>(context.file_of_resource(&id))
     };
     let (dataset, file) = blocking(find).await??;
 
-    let edition = filters::pin(arguments, EDITION)?.map(|hash| (EDITION.to_owned(), hash));
-    let question = TableRequest { file: Some(file), table: None, rest: Vec::from_iter(edition) };
-    let table = app.find_file_table(DatasetName::Id(dataset), &question).await?;
-    table.require(&conditions(arguments)?).map_err(ApiError::from)?;
+    let edition = filters::pinned_value(arguments, EDITION)?.map(|hash| (EDITION.to_owned(), hash));
+    let table_request =
+        TableRequest { file: Some(file), table: None, rest: Vec::from_iter(edition) };
+    let table = app.find_file_table(DatasetName::Id(dataset), &table_request).await?;
+    table.require(&read_conditions(arguments)?).map_err(ApiError::from)?;
     Ok(table)
 }
 
 /// Reads Dela's own arguments, which mean the same as in its API.
-fn conditions(arguments: &Arguments) -> Result<Conditions, Failure> {
+fn read_conditions(arguments: &Arguments) -> Result<Conditions, Failure> {
     let mut conditions = Conditions::default();
     conditions.is_complete = arguments.flag(COMPLETE, false)?;
     conditions.is_strict = arguments.flag(STRICT, false)?;
-    conditions.version = filters::pin(arguments, VERSION)?;
+    conditions.version = filters::pinned_value(arguments, VERSION)?;
     Ok(conditions)
 }
 
 impl Context<'_> {
+    /// Returns the dataset and the name of the file that has a resource's table.
+    fn file_of_resource(&self, id: &str) -> Result<(EntityId, String), Failure> {
+        let (entry, resource) = self.resource(id)?;
+        let files = self.files(&entry)?;
+        match self.files_by_url(&entry, &files).remove(&resource.url) {
+            Some(file) if file.has_table() => Ok((entry.id, file.name.clone())),
+            _ => Err(Failure::NotFound(format!("Resource \"{}\" has no table.", shown(id)))),
+        }
+    }
+
     /// Runs `datastore_info`.
     pub(super) fn datastore_info(&self, arguments: &Arguments) -> ActionResult {
         let table = self.table.ok_or_else(|| Failure::missing("id"))?;
         let fields = table.fields().iter().map(|field| Field::Column(field.column()).describe());
         let mut result = json!({ "fields": fields.collect::<Vec<_>>() });
         if arguments.flag("include_meta", true)? {
-            let id = arguments.either("resource_id", "id")?;
+            let id = arguments.text_or_alias("resource_id", "id")?;
             result["meta"] = json!({ "id": id, "count": table.rows(), "table_type": "table" });
         }
         to_json(&result)
@@ -106,8 +110,8 @@ impl Context<'_> {
 /// Queries a table. `pins` are the parameters that name its file, edition and version.
 fn search(table: &OpenTable, pins: &[(String, String)], arguments: &Arguments) -> ActionResult {
     let format = records_format(arguments)?;
-    let limit = arguments.natural("limit")?.unwrap_or(ROWS).min(ROWS_MAX);
-    let offset = arguments.natural("offset")?.unwrap_or(0);
+    let limit = arguments.natural_number("limit")?.unwrap_or(ROWS).min(ROWS_MAX);
+    let offset = arguments.natural_number("offset")?.unwrap_or(0);
     let selection = RowSelection::new(table, arguments)?;
 
     let layout = match format {
@@ -116,18 +120,9 @@ fn search(table: &OpenTable, pins: &[(String, String)], arguments: &Arguments) -
         RecordsFormat::Text(delimiter) => records::lines(&selection.fields, delimiter, csv_field),
     };
     let mut export = Export::new(selection.page(offset, limit)?, layout);
+    let mut body = records_json(&mut export, format)?;
 
-    let mut body = ResponseBuffer::default();
-    let too_long = || Failure::Server(409, too_long("limit").problem.detail);
-    export.write_to(&mut body)?.map_err(|_| too_long())?;
-    // CSV and TSV are sent as one JSON string.
-    if matches!(format, RecordsFormat::Text(_)) {
-        let text = String::from_utf8(core::mem::take(&mut body.0))
-            .map_err(|error| ApiError::internal(&error))?;
-        serde_json::to_writer(&mut body, &text).map_err(|_| too_long())?;
-    }
-
-    let mut head = head(arguments, pins, &selection, offset, limit)?;
+    let mut head = result_head(arguments, pins, &selection, offset, limit)?;
     if arguments.flag("include_next_page", false)?
         && let Some(filter) = next_page(&selection, pins, export.last_row)?
     {
@@ -136,44 +131,45 @@ fn search(table: &OpenTable, pins: &[(String, String)], arguments: &Arguments) -
 
     // The records are already JSON, so the head is put before them without its closing brace.
     let head = head.to_string();
-    let mut answer = body.0;
     let opening = format!("{},\"records\":", head.strip_suffix('}').unwrap_or(&head));
-    answer.splice(0..0, opening.into_bytes());
-    answer.push(b'}');
-    Ok(answer)
+    body.splice(0..0, opening.into_bytes());
+    body.push(b'}');
+    Ok(body)
+}
+
+/// Writes the value of `records`.
+fn records_json(export: &mut Export, format: RecordsFormat) -> Result<Vec<u8>, Failure> {
+    let too_long = || Failure::Server(409, too_long("limit").problem.detail);
+    let mut buffer = ResponseBuffer::default();
+    export.write_to(&mut buffer)?.map_err(|_| too_long())?;
+
+    // CSV and TSV are sent as one JSON string.
+    if matches!(format, RecordsFormat::Text(_)) {
+        let text = String::from_utf8(core::mem::take(&mut buffer.0))
+            .map_err(|error| ApiError::internal(&error))?;
+        serde_json::to_writer(&mut buffer, &text).map_err(|_| too_long())?;
+    }
+    Ok(buffer.0)
 }
 
 /// Returns the fields of the result, apart from `records` and `next_page`.
-fn head(
+fn result_head(
     arguments: &Arguments,
     pins: &[(String, String)],
     selection: &RowSelection<'_>,
     offset: usize,
     limit: usize,
 ) -> Result<Value, Failure> {
-    // The resource's id already names the file.
-    let added = pins.iter().filter(|(name, _)| name != "_file" && arguments.value(name).is_none());
-    let added: String = added.flat_map(|(name, value)| ["&", name, "=", value]).collect();
-
-    let link_at = |offset: usize| {
-        let query = arguments.query_with("offset", &offset.to_string());
-        json!(format!("/api/3/action/datastore_search?{query}{added}"))
-    };
-    let mut links = json!({ "start": link_at(0), "next": link_at(offset.saturating_add(limit)) });
-    if offset > 0 {
-        links["prev"] = link_at(offset.saturating_sub(limit));
-    }
-
     let format = arguments.text("records_format")?;
     let has_total = arguments.flag("include_total", true)?;
     let mut head = json!({
-        "resource_id": arguments.either("resource_id", "id")?,
+        "resource_id": arguments.text_or_alias("resource_id", "id")?,
         "fields": selection.fields.iter().copied().map(Field::describe).collect::<Vec<_>>(),
         "limit": limit,
         "offset": offset,
         "include_total": has_total,
         "records_format": format.as_deref().unwrap_or("objects"),
-        "_links": links,
+        "_links": page_links(arguments, pins, offset, limit),
     });
 
     for (name, value) in pins {
@@ -194,6 +190,30 @@ fn head(
         }
     }
     Ok(head)
+}
+
+/// Returns the links to the first, the next and the previous page, which stay on the same edition.
+fn page_links(
+    arguments: &Arguments,
+    pins: &[(String, String)],
+    offset: usize,
+    limit: usize,
+) -> Value {
+    // The resource's id already names the file.
+    let missing_pins =
+        pins.iter().filter(|(name, _)| name != "_file" && arguments.value(name).is_none());
+    let pin_query: String =
+        missing_pins.flat_map(|(name, value)| ["&", name, "=", value]).collect();
+    let link_at = |offset: usize| {
+        let query = arguments.query_with("offset", &offset.to_string());
+        json!(format!("/api/3/action/datastore_search?{query}{pin_query}"))
+    };
+
+    let mut links = json!({ "start": link_at(0), "next": link_at(offset.saturating_add(limit)) });
+    if offset > 0 {
+        links["prev"] = link_at(offset.saturating_sub(limit));
+    }
+    links
 }
 
 /// Returns the filter that selects the rows after the last one of a page, if it has any.

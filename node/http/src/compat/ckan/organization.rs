@@ -5,7 +5,7 @@ use dela_catalogue::vocabulary::{self, Concept, THEMES};
 use dela_core::query::Agency;
 use serde::Serialize;
 
-use super::package::moment;
+use super::package::format_time;
 
 /// An organisation, as embedded in a package.
 ///
@@ -35,14 +35,14 @@ impl OrganizationBrief {
             name: agency.package_name(),
             title: agency.profile.name.clone(),
             description: agency.profile.homepage.clone().unwrap_or_default(),
-            created: moment(agency.signed_at),
+            created: format_time(agency.signed_at),
             image_url: String::new(),
             is_organization: true,
             state: "active",
             kind: "organization",
             approval_status: "approved",
             revision_id: id.clone(),
-            revision_timestamp: moment(agency.signed_at),
+            revision_timestamp: format_time(agency.signed_at),
             id,
         }
     }

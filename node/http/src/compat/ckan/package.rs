@@ -129,7 +129,7 @@ struct Extra {
 
 /// Formats a time as CKAN does: in UTC, with microseconds and without an offset. Later times are
 /// clamped to the end of the year 9999.
-pub(super) fn moment(at: Timestamp) -> String {
+pub(super) fn format_time(at: Timestamp) -> String {
     /// The last millisecond of the year 9999.
     const LAST: u64 = 253_402_300_799_999;
     let text = Timestamp::from_millis(at.as_millis().min(LAST)).to_string();
@@ -160,18 +160,18 @@ impl Package {
         Self {
             id: ckan::uuid(entry.id.as_bytes()),
             name: ckan::package_name(&entry.id, resource),
-            title: text(&resource.title).unwrap_or_else(|| resource.iri.clone()),
-            notes: text(&resource.description).unwrap_or_default(),
+            title: preferred_text(&resource.title).unwrap_or_else(|| resource.iri.clone()),
+            notes: preferred_text(&resource.description).unwrap_or_default(),
             url: landing_page.map(Cow::into_owned),
-            author: publisher(resource).or_else(|| Some(entry.agency.profile.name.clone())),
+            author: publisher_name(resource).or_else(|| Some(entry.agency.profile.name.clone())),
             maintainer: contact.and_then(|contact| contact.name.first().cloned()),
-            maintainer_email: contact.and_then(email),
+            maintainer_email: contact.and_then(first_valid_email),
             license_id: licence.id,
             license_title: licence.title,
             license_url: licence.url,
             isopen: licence.is_open,
-            metadata_created: moment(created),
-            metadata_modified: moment(entry.signed_at),
+            metadata_created: format_time(created),
+            metadata_modified: format_time(entry.signed_at),
             owner_org: organization.id.clone(),
             organization,
             state: "active",
@@ -188,31 +188,42 @@ impl Package {
 }
 
 impl PackageResource {
-    fn new(entry: &Entry, position: usize, form: &Distribution, url: &str, id: String) -> Self {
-        let formats = form.format.iter().chain(&form.media_type);
+    fn new(
+        entry: &Entry,
+        position: usize,
+        distribution: &Distribution,
+        url: &str,
+        id: String,
+    ) -> Self {
+        let formats = distribution.format.iter().chain(&distribution.media_type);
         let format = formats.map(|raw| vocabulary::format(raw)).find(|found| !found.key.is_empty());
         let format = format.map_or_default(|format| format.label);
-        let is_service = !form.access_service.is_empty() || SERVICES.contains(&format.as_str());
-        let day = |raw: &Option<String>| raw.as_deref().and_then(vocabulary::moment);
+        let is_service =
+            !distribution.access_service.is_empty() || SERVICES.contains(&format.as_str());
+        let issued = distribution.issued.as_deref().and_then(vocabulary::moment);
+        let created = issued.unwrap_or_else(|| created_at(&entry.resource, entry.signed_at));
+        let modified = distribution.modified.as_deref().and_then(vocabulary::moment);
 
         Self {
             id,
             package_id: ckan::uuid(entry.id.as_bytes()),
             position,
-            name: text(&form.title).unwrap_or_else(|| format.clone()),
-            description: text(&form.description).unwrap_or_default(),
-            mimetype: form.media_type.iter().chain(&form.format).find_map(|raw| media_type(raw)),
-            size: form.byte_size.as_deref().and_then(size),
-            created: moment(
-                day(&form.issued).unwrap_or_else(|| created_at(&entry.resource, entry.signed_at)),
-            ),
-            last_modified: day(&form.modified).map(moment),
-            metadata_modified: moment(entry.signed_at),
+            name: preferred_text(&distribution.title).unwrap_or_else(|| format.clone()),
+            description: preferred_text(&distribution.description).unwrap_or_default(),
+            mimetype: distribution
+                .media_type
+                .iter()
+                .chain(&distribution.format)
+                .find_map(|raw| media_type(raw)),
+            size: distribution.byte_size.as_deref().and_then(parse_byte_size),
+            created: format_time(created),
+            last_modified: modified.map(format_time),
+            metadata_modified: format_time(entry.signed_at),
             url: url.to_owned(),
             resource_type: if is_service { "api" } else { "file" },
             state: "active",
-            uri: form.iri.clone(),
-            license: form.license.first().cloned(),
+            uri: distribution.iri.clone(),
+            license: distribution.license.first().cloned(),
             format,
             ..Self::default()
         }
@@ -222,25 +233,30 @@ impl PackageResource {
 /// Returns a resource for each download URL, or else for the access URL of a distribution.
 fn resources(entry: &Entry) -> Vec<PackageResource> {
     let mut occurrences = BTreeMap::new();
-    let mut found = Vec::new();
-    let forms = entry.resource.distribution.iter();
-    let all = forms.flat_map(|form| {
-        data_urls(form).into_iter().enumerate().map(move |(index, url)| (form, index, url))
+    let mut resources = Vec::new();
+    let distributions = entry.resource.distribution.iter();
+    let urls = distributions.flat_map(|distribution| {
+        let urls = data_urls(distribution).into_iter().enumerate();
+        urls.map(move |(url_index, url)| (distribution, url_index, url))
     });
 
-    for (form, index, url) in all.take(RESOURCES_MAX) {
-        let name = if index == 0 { form.iri.as_deref().unwrap_or(&url) } else { &url };
+    let shared_file_prefix = format!("/dataset/{}/file/", entry.id);
+    for (distribution, url_index, url) in urls.take(RESOURCES_MAX) {
+        // The id comes from the distribution's IRI, which only its first URL can use.
+        let name = if url_index == 0 { distribution.iri.as_deref().unwrap_or(&url) } else { &url };
         // The URL of a shared file differs between nodes, so its id is derived from the file name
         // alone.
-        let shared = format!("/dataset/{}/file/", entry.id);
-        let name = name.split_once(&shared).map_or(name, |(_, file)| file);
+        let name = name.split_once(&shared_file_prefix).map_or(name, |(_, file_name)| file_name);
+
         // Distributions with the same name are distinguished by their order.
         let occurrence: &mut u64 = occurrences.entry(name.to_owned()).or_default();
         let id = resource_id(&entry.id, name, *occurrence);
         *occurrence += 1;
-        found.push(PackageResource::new(entry, found.len(), form, &url, id));
+
+        let position = resources.len();
+        resources.push(PackageResource::new(entry, position, distribution, &url, id));
     }
-    found
+    resources
 }
 
 /// Returns a resource's id. Its first half is that of the package's id, so that the package can be
@@ -251,9 +267,11 @@ fn resource_id(entity: &EntityId, name: &str, occurrence: u64) -> String {
     hasher.update(&occurrence.to_be_bytes());
     hasher.update(name.as_bytes());
     let hash = hasher.finalize();
-    let (package, _) = entity.as_bytes().split_at(8);
-    let own = hash.as_bytes().iter().take(8);
-    let bytes: Vec<u8> = package.iter().chain(own).copied().collect();
+
+    // The first half of the UUID is that of the package's, so that the package can be found from it.
+    let package_half = entity.as_bytes().iter().take(8);
+    let resource_half = hash.as_bytes().iter().take(8);
+    let bytes: Vec<u8> = package_half.chain(resource_half).copied().collect();
     ckan::uuid(&bytes)
 }
 
@@ -268,28 +286,29 @@ pub(super) fn package_of(resource_id: &str) -> Option<String> {
     digits.get(..ckan::NAME_DIGITS).map(str::to_owned)
 }
 
-fn text(texts: &[Text]) -> Option<String> {
+fn preferred_text(texts: &[Text]) -> Option<String> {
     let found = Text::in_languages(texts, LANGUAGES).map(str::trim);
     found.filter(|text| !text.is_empty()).map(str::to_owned)
 }
 
-fn publisher(resource: &Resource) -> Option<String> {
-    resource.publisher.iter().find_map(|publisher| text(&publisher.name))
+fn publisher_name(resource: &Resource) -> Option<String> {
+    resource.publisher.iter().find_map(|publisher| preferred_text(&publisher.name))
 }
 
 /// Returns a contact's first well-formed email address. Clients reject a whole package that has a
 /// malformed one.
-fn email(contact: &Contact) -> Option<String> {
-    let is_address = |text: &&String| {
-        let Some((name, host)) = text.split_once('@') else { return false };
-        let is_host_valid = host.contains('.')
-            && !host.starts_with('.')
-            && !host.ends_with('.')
-            && !host.contains('@');
-        let is_forbidden = |c: char| c.is_whitespace() || "<>,;:()\"".contains(c);
-        !name.is_empty() && is_host_valid && text.is_ascii() && !text.contains(is_forbidden)
-    };
-    contact.email.iter().find(is_address).cloned()
+fn first_valid_email(contact: &Contact) -> Option<String> {
+    contact.email.iter().find(|address| is_valid_email(address)).cloned()
+}
+
+fn is_valid_email(address: &str) -> bool {
+    let Some((user, host)) = address.split_once('@') else { return false };
+    let has_inner_dot = host.contains('.') && !host.starts_with('.') && !host.ends_with('.');
+    let is_host_valid = has_inner_dot && !host.contains('@');
+
+    let is_forbidden = |c: char| c.is_whitespace() || "<>,;:()\"".contains(c);
+    let has_valid_characters = address.is_ascii() && !address.contains(is_forbidden);
+    !user.is_empty() && is_host_valid && has_valid_characters
 }
 
 /// Extracts a media type from an IANA IRI or from a literal.
@@ -299,12 +318,13 @@ fn media_type(raw: &str) -> Option<String> {
     let (kind, subtype) = name.split_once('/')?;
     let kinds =
         ["application", "audio", "font", "image", "message", "model", "multipart", "text", "video"];
-    let is_name = |c: char| c.is_ascii_alphanumeric() || "!#$&-^_.+".contains(c);
-    (kinds.contains(&kind) && !subtype.is_empty() && subtype.chars().all(is_name)).then_some(name)
+    let is_subtype_character = |c: char| c.is_ascii_alphanumeric() || "!#$&-^_.+".contains(c);
+    let is_subtype_valid = !subtype.is_empty() && subtype.chars().all(is_subtype_character);
+    (kinds.contains(&kind) && is_subtype_valid).then_some(name)
 }
 
 /// Parses a size in bytes, which some publishers write as a decimal number.
-fn size(raw: &str) -> Option<u64> {
+fn parse_byte_size(raw: &str) -> Option<u64> {
     let whole = raw.trim().split('.').next().unwrap_or_default();
     whole.parse().ok().filter(|size| i64::try_from(*size).is_ok())
 }
@@ -332,7 +352,7 @@ fn extras(entry: &Entry, owner: &Agency, address: &PublicAddress) -> Vec<Extra> 
     add("issued", resource.issued.as_ref());
     add("modified", resource.modified.as_ref());
     add("publisher_uri", publisher.and_then(|publisher| publisher.iri.as_ref()));
-    add("publisher_name", publisher.and_then(|publisher| text(&publisher.name)).as_ref());
+    add("publisher_name", publisher.and_then(|publisher| preferred_text(&publisher.name)).as_ref());
     add("publisher_url", publisher.and_then(|publisher| publisher.homepage.first()));
     add("publisher_type", publisher.and_then(|publisher| publisher.agent_type.first()));
     add("contact_name", contact.and_then(|contact| contact.name.first()));
@@ -373,16 +393,17 @@ mod tests {
 
     #[test]
     fn times_have_microseconds_and_no_offset() {
-        let at = |text| moment(Timestamp::parse_rfc3339(text).unwrap());
+        let at = |text| format_time(Timestamp::parse_rfc3339(text).unwrap());
         assert_eq!(at("2026-08-20T10:11:12Z"), "2026-08-20T10:11:12.000000");
         assert_eq!(at("2026-08-20T10:11:12.12Z"), "2026-08-20T10:11:12.120000");
-        assert_eq!(moment(Timestamp::from_millis(u64::MAX)), "9999-12-31T23:59:59.999000");
+        assert_eq!(format_time(Timestamp::from_millis(u64::MAX)), "9999-12-31T23:59:59.999000");
     }
 
     #[test]
     fn an_invalid_email_address_is_left_out() {
-        let email_of =
-            |text: &str| email(&Contact { email: vec![text.to_owned()], ..Contact::default() });
+        let email_of = |text: &str| {
+            first_valid_email(&Contact { email: vec![text.to_owned()], ..Contact::default() })
+        };
 
         assert!(email_of("miljo@provkoping.example").is_some());
         for bad in ["", "miljo", "a b@c.example", "a@b@c.example", "a@example", "<a@b.example>"] {
@@ -401,9 +422,9 @@ mod tests {
 
     #[test]
     fn a_size_is_a_whole_number_or_left_out() {
-        assert_eq!(size("1234"), Some(1234));
-        assert_eq!(size("12.0"), Some(12));
-        assert_eq!(size("stor"), None);
+        assert_eq!(parse_byte_size("1234"), Some(1234));
+        assert_eq!(parse_byte_size("12.0"), Some(12));
+        assert_eq!(parse_byte_size("stor"), None);
     }
 
     #[test]

@@ -28,13 +28,17 @@ const WITHOUT_EFFECT: [&str; 13] = [
 
 /// Flags that request extra data, which only some actions can return. An action that does not
 /// support one still accepts the value false, and rejects true.
-const ONLY_FALSE: [&str; 3] = ["include_datasets", "include_fields_schema", "include_tracking"];
+const EXTRA_DATA_FLAGS: [&str; 3] =
+    ["include_datasets", "include_fields_schema", "include_tracking"];
+
+/// The field that CKAN names in a validation error about unknown parameters.
+pub(super) const UNKNOWN_PARAMETERS: &str = "__junk";
 
 /// The maximum number of unknown parameters listed in an error message.
-const NAMED_MAX: usize = 10;
+const LISTED_UNKNOWN_MAX: usize = 10;
 
 /// Returns the names of the parameters that an action supports, separated by spaces.
-const fn of(action: Action) -> &'static str {
+const fn supported_parameters(action: Action) -> &'static str {
     match action {
         Action::CurrentPackages => "limit offset page",
         Action::DatastoreInfo => "id resource_id include_meta",
@@ -80,8 +84,8 @@ const fn of(action: Action) -> &'static str {
 
 /// Rejects the arguments that an action would not honour.
 pub(super) fn check(action: Action, arguments: &Arguments) -> Result<(), Failure> {
-    match check_among(of(action), arguments) {
-        Err(Failure::Validation("__junk", why)) if action == Action::PackageSearch => {
+    match check_among(supported_parameters(action), arguments) {
+        Err(Failure::Validation(UNKNOWN_PARAMETERS, why)) if action == Action::PackageSearch => {
             Err(Failure::Query(why))
         }
         other => other,
@@ -91,16 +95,16 @@ pub(super) fn check(action: Action, arguments: &Arguments) -> Result<(), Failure
 /// Rejects the arguments that are not in a space-separated list and could change the result.
 pub(super) fn check_among(accepted: &str, arguments: &Arguments) -> Result<(), Failure> {
     let is_accepted = |name: &str| accepted.split(' ').any(|known| known == name);
-    for flag in ONLY_FALSE {
+    for flag in EXTRA_DATA_FLAGS {
         if !is_accepted(flag) && arguments.flag(flag, false)? {
             return Err(Failure::Validation(flag, "Not supported by this action".to_owned()));
         }
     }
 
-    let unknown = arguments.given().map(|(name, _)| name).filter(|name| {
-        !is_accepted(name) && !WITHOUT_EFFECT.contains(name) && !ONLY_FALSE.contains(name)
+    let unknown = arguments.with_values().map(|(name, _)| name).filter(|name| {
+        !is_accepted(name) && !WITHOUT_EFFECT.contains(name) && !EXTRA_DATA_FLAGS.contains(name)
     });
-    let unknown: Vec<String> = unknown.take(NAMED_MAX).map(shown).collect();
+    let unknown: Vec<String> = unknown.take(LISTED_UNKNOWN_MAX).map(shown).collect();
     if unknown.is_empty() {
         return Ok(());
     }
@@ -110,5 +114,5 @@ pub(super) fn check_among(accepted: &str, arguments: &Arguments) -> Result<(), F
         unknown.join(", "),
         accepted.replace(' ', ", ")
     );
-    Err(Failure::Validation("__junk", why))
+    Err(Failure::Validation(UNKNOWN_PARAMETERS, why))
 }

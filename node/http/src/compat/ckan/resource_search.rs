@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use super::actions::{ActionResult, Context, to_json};
 use super::arguments::{Arguments, as_text};
-use super::package::{PackageResource, moment};
+use super::package::{PackageResource, format_time};
 use crate::ckan_query::failure::Failure;
 use crate::ckan_query::fields::{packages, select};
 use crate::request::shown;
@@ -33,7 +33,7 @@ const TERMS_MAX: usize = 16;
 /// sorting.
 const RESULT_BYTES_MAX: usize = 32 * 1024 * 1024;
 
-const TEXTS: [&str; 9] = [
+const TEXT_FIELDS: [&str; 9] = [
     "name",
     "description",
     "format",
@@ -44,7 +44,8 @@ const TEXTS: [&str; 9] = [
     "mimetype_inner",
     "cache_url",
 ];
-const TIMES: [&str; 4] = ["created", "last_modified", "metadata_modified", "cache_last_updated"];
+const TIME_FIELDS: [&str; 4] =
+    ["created", "last_modified", "metadata_modified", "cache_last_updated"];
 
 /// A condition on the text of a field.
 enum Test {
@@ -55,7 +56,10 @@ enum Test {
 }
 
 /// A field and a condition on it.
-struct Term(String, Test);
+struct Term {
+    field: String,
+    test: Test,
+}
 
 impl Term {
     fn parse(pair: &str) -> Result<Self, Failure> {
@@ -69,31 +73,40 @@ impl Term {
             "size" => {
                 Test::Equals(value.trim().parse::<u64>().map_err(|_| bad_value())?.to_string())
             }
-            _ if TEXTS.contains(&field) => Test::Contains(value.to_lowercase()),
-            _ if TIMES.contains(&field) => {
-                Test::Equals(moment(vocabulary::moment(value).ok_or_else(bad_value)?))
+            _ if TEXT_FIELDS.contains(&field) => Test::Contains(value.to_lowercase()),
+            _ if TIME_FIELDS.contains(&field) => {
+                Test::Equals(format_time(vocabulary::moment(value).ok_or_else(bad_value)?))
             }
-            _ => return Err(invalid(unknown(field))),
+            _ => return Err(invalid(unknown_field_message(field))),
         };
-        Ok(Self(field.to_owned(), test))
+        Ok(Self { field: field.to_owned(), test })
     }
 
     fn matches(&self, resource: &Value) -> bool {
-        let value = resource.get(&self.0).filter(|value| !value.is_null());
-        value.map(as_text).is_some_and(|text| match &self.1 {
+        let text = match resource.get(&self.field) {
+            None | Some(Value::Null) => return false,
+            Some(value) => as_text(value),
+        };
+        match &self.test {
             Test::Contains(part) => text.to_lowercase().contains(part.as_str()),
-            Test::StartsWith(part) => text.to_lowercase().starts_with(part.as_str()),
-            Test::Equals(whole) => text == *whole,
-        })
+            Test::StartsWith(prefix) => text.to_lowercase().starts_with(prefix.as_str()),
+            Test::Equals(expected) => text == *expected,
+        }
     }
 }
 
-fn unknown(field: &str) -> String {
+fn is_sortable(field: &str) -> bool {
+    TEXT_FIELDS.contains(&field)
+        || TIME_FIELDS.contains(&field)
+        || ["hash", "size", "id", "package_id", "position"].contains(&field)
+}
+
+fn unknown_field_message(field: &str) -> String {
     format!(
         "Field \"{}\" not recognised in resource_search. The fields are {}, {}, hash, size.",
         shown(field),
-        TEXTS.join(", "),
-        TIMES.join(", ")
+        TEXT_FIELDS.join(", "),
+        TIME_FIELDS.join(", ")
     )
 }
 
@@ -108,7 +121,7 @@ struct ResourceSearch {
     limit: usize,
     count: usize,
     /// The matches that may be on the page, as JSON, and their total size.
-    kept: Vec<(SortValue, Vec<u8>)>,
+    candidates: Vec<(SortValue, Vec<u8>)>,
     bytes: usize,
 }
 
@@ -124,26 +137,24 @@ impl ResourceSearch {
 
         let order_by = arguments.text("order_by")?;
         if let Some(field) = order_by.as_deref()
-            && !TEXTS.contains(&field)
-            && !TIMES.contains(&field)
-            && !["hash", "size", "id", "package_id", "position"].contains(&field)
+            && !is_sortable(field)
         {
-            return Err(Failure::Validation("order_by", unknown(field)));
+            return Err(Failure::Validation("order_by", unknown_field_message(field)));
         }
 
         Ok(Self {
             terms: pairs.iter().map(|pair| Term::parse(pair)).collect::<Result<_, _>>()?,
             order_by,
-            offset: arguments.natural("offset")?.unwrap_or(0),
-            limit: arguments.natural("limit")?.unwrap_or(usize::MAX),
+            offset: arguments.natural_number("offset")?.unwrap_or(0),
+            limit: arguments.natural_number("limit")?.unwrap_or(usize::MAX),
             count: 0,
-            kept: Vec::new(),
+            candidates: Vec::new(),
             bytes: 0,
         })
     }
 
     /// Counts a resource if it matches, and keeps it if it may be on the requested page.
-    fn offer(&mut self, resource: &PackageResource) -> Result<(), Failure> {
+    fn consider(&mut self, resource: &PackageResource) -> Result<(), Failure> {
         let fields = serde_json::to_value(resource).unwrap_or_default();
         if !self.terms.iter().all(|term| term.matches(&fields)) {
             return Ok(());
@@ -157,21 +168,25 @@ impl ResourceSearch {
                 (value.is_null(), value.as_u64(), value.as_str().unwrap_or("").to_lowercase())
             }
             // Without an order, a resource outside the page is only counted.
-            None if self.count <= self.offset || self.kept.len() >= self.limit => return Ok(()),
+            None if self.count <= self.offset || self.candidates.len() >= self.limit => {
+                return Ok(());
+            }
             None => SortValue::default(),
         };
 
         let json = to_json(resource)?;
         self.bytes += json.len();
-        self.kept.push((key, json));
+        self.candidates.push((key, json));
+
+        // Pruning only at twice the limit avoids a sort for every further match.
         if self.bytes > 2 * RESULT_BYTES_MAX { self.prune() } else { Ok(()) }
     }
 
     /// Sorts the matches, and drops those after the page.
     fn prune(&mut self) -> Result<(), Failure> {
-        self.kept.sort_by(|(a, _), (b, _)| a.cmp(b));
-        self.kept.truncate(self.offset.saturating_add(self.limit));
-        self.bytes = self.kept.iter().map(|(_, json)| json.len()).sum();
+        self.candidates.sort_by(|(a, _), (b, _)| a.cmp(b));
+        self.candidates.truncate(self.offset.saturating_add(self.limit));
+        self.bytes = self.candidates.iter().map(|(_, json)| json.len()).sum();
         if self.bytes > RESULT_BYTES_MAX {
             let why = format!(
                 "the result is larger than {} MiB; set a lower limit, or narrow the query",
@@ -187,7 +202,7 @@ impl ResourceSearch {
         // Without an order, the matches before the page were never kept.
         let skipped = if self.order_by.is_some() { self.offset } else { 0 };
         let page: Vec<Vec<u8>> =
-            self.kept.into_iter().skip(skipped).map(|(_, json)| json).collect();
+            self.candidates.into_iter().skip(skipped).map(|(_, json)| json).collect();
         let mut answer = format!("{{\"count\":{},\"results\":[", self.count).into_bytes();
         answer.extend(page.join(&b','));
         answer.extend_from_slice(b"]}");
@@ -209,7 +224,7 @@ impl Context<'_> {
                 self.package(&entry)
                     .resources
                     .iter()
-                    .try_for_each(|resource| search.offer(resource))
+                    .try_for_each(|resource| search.consider(resource))
             })?;
             if visited.total > PACKAGES_MAX {
                 return Err(too_much_work());

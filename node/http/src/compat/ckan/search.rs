@@ -41,6 +41,37 @@ impl Context<'_> {
         let facets = Facets::read(arguments)?;
         let sort = arguments.text("sort")?.filter(|sort| sort != "rank");
         let sort = sort.unwrap_or_else(|| SORT_DEFAULT.to_owned());
+        let (selection, refinement) = self.read_search(arguments, &sort, &facets)?;
+
+        let field_names = field_list(arguments)?;
+        let wants_all_fields = field_names.is_empty() || field_names.iter().any(|name| name == "*");
+        let mut results = PackageList::new();
+        let hits = self.index.visit_refined(&selection, &refinement, |entry| {
+            let package = self.package(&entry);
+            if wants_all_fields {
+                results.push(&package)
+            } else {
+                results.push(&select_fields(&package, &field_names))
+            }
+        })?;
+
+        let mut counts_by_facet = hits.counts;
+        for (term, counts) in selection.counted.iter().zip(&mut counts_by_facet) {
+            if *term == Term::Agency {
+                self.count_listed_publishers(&selection, &refinement, counts)?;
+            }
+        }
+        let facet_counts = facets.into_ckan_counts(self, counts_by_facet)?;
+        Ok(search_result_json(hits.total, results, &sort, &facet_counts))
+    }
+
+    /// Translates the arguments that select, sort and page the packages.
+    fn read_search(
+        &self,
+        arguments: &Arguments,
+        sort: &str,
+        facets: &Facets,
+    ) -> Result<(Selection, Refinement), Failure> {
         let mut filters = arguments.texts("fq")?;
         filters.extend(arguments.texts("fq_list")?);
         let q = arguments.text("q")?.unwrap_or_default();
@@ -48,53 +79,39 @@ impl Context<'_> {
         let mut refinement = Refinement::default();
         let condition = Fields::new(self.index, now()).refined(&q, &filters, &mut refinement)?;
         refinement.areas = area::read(arguments)?;
-        refinement.order = fields::order(&sort)?;
+        refinement.order = fields::parse_sort(sort)?;
         let selection = Selection {
             condition,
             order: Vec::new(),
-            offset: arguments.natural("start")?.unwrap_or(0),
-            limit: arguments.natural("rows")?.unwrap_or(ROWS).min(LIMIT_MAX),
+            offset: arguments.natural_number("start")?.unwrap_or(0),
+            limit: arguments.natural_number("rows")?.unwrap_or(ROWS).min(LIMIT_MAX),
             counted: facets.fields.iter().map(|(_, term)| *term).collect(),
         };
-
-        let wanted = field_list(arguments)?;
-        let is_whole = wanted.is_empty() || wanted.iter().any(|name| name == "*");
-        let mut list = PackageList::new();
-        let found = self.index.visit_refined(&selection, &refinement, |entry| {
-            let package = self.package(&entry);
-            if is_whole {
-                list.push(&package)
-            } else {
-                list.push(&select_fields(&package, &wanted))
-            }
-        })?;
-
-        let mut counts = found.counts;
-        for (term, counts) in selection.counted.iter().zip(&mut counts) {
-            if *term == Term::Agency {
-                self.count_listed_publishers(&selection, &refinement, counts)?;
-            }
-        }
-        let counted = facets.shown(self, counts)?;
-
-        let mut answer = format!("{{\"count\":{},\"results\":", found.total).into_bytes();
-        answer.extend(list.finish());
-        let rest = json!({
-            "sort": sort,
-            "facets": counted.plain,
-            "search_facets": counted.listed,
-        });
-        answer.push(b',');
-        // Appends the object's members, without its opening brace.
-        answer.extend(rest.to_string().bytes().skip(1));
-        Ok(answer)
+        Ok((selection, refinement))
     }
+}
+
+fn search_result_json(
+    total: u64,
+    results: PackageList,
+    sort: &str,
+    facets: &FacetCounts,
+) -> Vec<u8> {
+    let mut json = format!("{{\"count\":{total},\"results\":").into_bytes();
+    json.extend(results.finish());
+    json.push(b',');
+
+    // The other members are appended without their object's opening brace.
+    let other_members =
+        json!({ "sort": sort, "facets": facets.plain, "search_facets": facets.listed });
+    json.extend(other_members.to_string().bytes().skip(1));
+    json
 }
 
 /// Reads `fl`, whose list may itself contain comma-separated names.
 fn field_list(arguments: &Arguments) -> Result<Vec<String>, Failure> {
-    let given = arguments.list("fl")?;
-    let names = given.iter().flat_map(|text| text.split([',', ' ']));
+    let lists = arguments.list("fl")?;
+    let names = lists.iter().flat_map(|text| text.split([',', ' ']));
     let names: BTreeSet<&str> = names.filter(|name| !name.is_empty()).collect();
     let is_known =
         |name: &str| name == "*" || Package::FIELDS.split(' ').any(|field| field == name);
@@ -125,7 +142,22 @@ struct FacetCounts {
 struct Facets {
     fields: Vec<(String, Term)>,
     limit: usize,
-    least: u64,
+    count_min: u64,
+}
+
+fn facet_term(field: &str) -> Result<Term, Failure> {
+    match field {
+        "organization" | "owner_org" => Ok(Term::Agency),
+        "groups" => Ok(Term::Theme),
+        "tags" => Ok(Term::Tag),
+        "res_format" => Ok(Term::Format),
+        "license_id" => Ok(Term::LicenceId),
+        other => Err(Failure::Query(format!(
+            "undefined field {} in facet.field; the supported fields are organization, groups, \
+             tags, res_format, license_id",
+            shown(other)
+        ))),
+    }
 }
 
 impl Facets {
@@ -136,38 +168,27 @@ impl Facets {
             return Err(Failure::Query(format!("more than {FACET_FIELDS_MAX} facets")));
         }
 
-        let mut found: Vec<(String, Term)> = Vec::new();
+        let mut fields: Vec<(String, Term)> = Vec::new();
         for name in names {
-            let term = match name.as_str() {
-                "organization" | "owner_org" => Term::Agency,
-                "groups" => Term::Theme,
-                "tags" => Term::Tag,
-                "res_format" => Term::Format,
-                "license_id" => Term::LicenceId,
-                other => {
-                    return Err(Failure::Query(format!(
-                        "undefined field {} in facet.field; the supported fields are organization, \
-                         groups, tags, res_format, license_id",
-                        shown(other)
-                    )));
-                }
-            };
-            if !found.iter().any(|(known, _)| *known == name) {
-                found.push((name, term));
+            let term = facet_term(&name)?;
+            if !fields.iter().any(|(known, _)| *known == name) {
+                fields.push((name, term));
             }
         }
 
         // A negative limit means no limit.
         let limit = match arguments.text("facet.limit")?.as_deref().map(str::trim) {
             Some(text) if text.starts_with('-') && text.parse::<i64>().is_ok() => FACET_LIMIT_MAX,
-            _ => arguments.natural("facet.limit")?.unwrap_or(FACET_LIMIT).min(FACET_LIMIT_MAX),
+            _ => {
+                arguments.natural_number("facet.limit")?.unwrap_or(FACET_LIMIT).min(FACET_LIMIT_MAX)
+            }
         };
-        let least = arguments.natural("facet.mincount")?.unwrap_or(1);
-        Ok(Self { fields: found, limit, least: u64::try_from(least).unwrap_or(u64::MAX) })
+        let count_min = arguments.natural_number("facet.mincount")?.unwrap_or(1);
+        Ok(Self { fields, limit, count_min: u64::try_from(count_min).unwrap_or(u64::MAX) })
     }
 
     /// Converts the counts to CKAN's forms.
-    fn shown(
+    fn into_ckan_counts(
         self,
         context: &Context<'_>,
         counts: Vec<Vec<(String, u64)>>,
@@ -175,21 +196,17 @@ impl Facets {
         let mut plain = Map::new();
         let mut listed = Map::new();
         for ((field, term), mut counts) in self.fields.into_iter().zip(counts) {
-            if self.least == 0 {
+            if self.count_min == 0 {
                 // Solr then also lists the values that no hit has.
-                let counted: BTreeSet<_> = counts.iter().map(|(value, _)| value.clone()).collect();
-                for (value, _) in context.index.values(fields::packages(), term)? {
-                    if !counted.contains(&value) && !value.starts_with(LISTED_BY) {
-                        counts.push((value, 0));
-                    }
-                }
+                context.add_zero_counts(term, &mut counts)?;
             }
 
             let mut by_name = Map::new();
             let mut items = Vec::new();
-            let shown = counts.into_iter().filter(|(_, count)| *count >= self.least);
-            for (value, count) in shown.take(self.limit) {
-                let (name, label) = context.facet_names(term, &value, field == "owner_org")?;
+            let names_by_id = field == "owner_org";
+            let frequent = counts.into_iter().filter(|(_, count)| *count >= self.count_min);
+            for (value, count) in frequent.take(self.limit) {
+                let (name, label) = context.facet_names(term, &value, names_by_id)?;
                 items.push(json!({ "name": name, "display_name": label, "count": count }));
                 by_name.insert(name, json!(count));
             }
@@ -201,6 +218,17 @@ impl Facets {
 }
 
 impl Context<'_> {
+    /// Adds the values of a facet that no hit has.
+    fn add_zero_counts(&self, term: Term, counts: &mut Vec<(String, u64)>) -> Result<(), Failure> {
+        let counted: BTreeSet<_> = counts.iter().map(|(value, _)| value.clone()).collect();
+        for (value, _) in self.index.values(fields::packages(), term)? {
+            if !counted.contains(&value) && !value.starts_with(LISTED_BY) {
+                counts.push((value, 0));
+            }
+        }
+        Ok(())
+    }
+
     /// Replaces the listers among the counts of organisations with the publishers that they list. Those
     /// get their names, with the prefix [`LISTED_BY`].
     fn count_listed_publishers(
@@ -209,16 +237,19 @@ impl Context<'_> {
         refinement: &Refinement,
         counts: &mut Vec<(String, u64)>,
     ) -> Result<(), Failure> {
+        // A listed dataset is counted for its publisher, and not for the member that lists it.
         let removed_listers =
             counts.extract_if(.., |(value, _)| value.starts_with(LISTED_BY)).count();
         if removed_listers == 0 {
             return Ok(());
         }
 
-        let mut listed = fields::select(Index::listed_among(selection.condition.clone()), 0, 0);
-        listed.counted = vec![Term::Publisher];
-        let found = self.index.visit_refined(&listed, refinement, |_| Ok::<_, Failure>(()))?;
-        let publishers = found.counts.into_iter().flatten();
+        let mut count_by_publisher =
+            fields::select(Index::listed_among(selection.condition.clone()), 0, 0);
+        count_by_publisher.counted = vec![Term::Publisher];
+        let hits =
+            self.index.visit_refined(&count_by_publisher, refinement, |_| Ok::<_, Failure>(()))?;
+        let publishers = hits.counts.into_iter().flatten();
         counts.extend(publishers.map(|(name, count)| (format!("{LISTED_BY}{name}"), count)));
         counts.sort_by_key(|(_, count)| core::cmp::Reverse(*count));
         Ok(())

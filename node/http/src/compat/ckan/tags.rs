@@ -14,14 +14,15 @@ const TERMS_MAX: usize = 16;
 
 impl Context<'_> {
     /// Returns the number of tags that contain all terms, and the requested page of them by name.
-    fn tags(
+    fn matching_tags(
         &self,
         arguments: &Arguments,
         terms: &[String],
         default_limit: usize,
     ) -> Result<(usize, Vec<String>), Failure> {
-        let limit = arguments.natural("limit")?.unwrap_or(default_limit);
-        let offset = arguments.natural("offset")?.unwrap_or(0);
+        let limit = arguments.natural_number("limit")?.unwrap_or(default_limit);
+        let offset = arguments.natural_number("offset")?.unwrap_or(0);
+        // No tag belongs to a vocabulary.
         if arguments.value("vocabulary_id").is_some() {
             return Ok((0, Vec::new()));
         }
@@ -39,7 +40,7 @@ impl Context<'_> {
     /// Runs `tag_list`.
     pub(super) fn tag_list(&self, arguments: &Arguments) -> ActionResult {
         reject_vocabulary(arguments)?;
-        let (_, page) = self.tags(arguments, &terms(arguments)?, usize::MAX)?;
+        let (_, page) = self.matching_tags(arguments, &search_terms(arguments)?, usize::MAX)?;
         if arguments.flag("all_fields", false)? {
             return to_json(&page.into_iter().map(Tag::new).collect::<Vec<_>>());
         }
@@ -48,21 +49,21 @@ impl Context<'_> {
 
     /// Runs `tag_autocomplete`.
     pub(super) fn tag_autocomplete(&self, arguments: &Arguments) -> ActionResult {
-        let terms = terms(arguments)?;
+        let terms = search_terms(arguments)?;
         if terms.is_empty() {
             return Err(Failure::missing("query"));
         }
-        to_json(&self.tags(arguments, &terms, 10)?.1)
+        to_json(&self.matching_tags(arguments, &terms, 10)?.1)
     }
 
     /// Runs `tag_search`. As in CKAN, a search without terms finds nothing.
     pub(super) fn tag_search(&self, arguments: &Arguments) -> ActionResult {
-        let mut terms = terms(arguments)?;
+        let mut terms = search_terms(arguments)?;
         terms.retain(|term| !term.is_empty());
         let (count, page) = if terms.is_empty() {
             (0, Vec::new())
         } else {
-            self.tags(arguments, &terms, usize::MAX)?
+            self.matching_tags(arguments, &terms, usize::MAX)?
         };
         let results: Vec<Tag> = page.into_iter().map(Tag::new).collect();
         to_json(&json!({ "count": count, "results": results }))
@@ -81,7 +82,7 @@ impl Context<'_> {
 }
 
 /// Returns the search terms in lower case.
-fn terms(arguments: &Arguments) -> Result<Vec<String>, Failure> {
+fn search_terms(arguments: &Arguments) -> Result<Vec<String>, Failure> {
     let given = [arguments.texts("query")?, arguments.texts("q")?].concat();
     if given.len() > TERMS_MAX {
         return Err(Failure::Validation("query", format!("More than {TERMS_MAX} terms")));

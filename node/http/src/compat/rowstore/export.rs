@@ -8,7 +8,7 @@ use axum::response::{IntoResponse as _, Response};
 use dela_core::tables::{Answer, Conditions, OpenTable};
 use dela_tables::{Query, Request, csv_field};
 
-use super::{json_objects, names};
+use super::{column_names, json_objects};
 use crate::app::App;
 use crate::compat::delimited::write_line;
 use crate::compat::export::{Export, Layout};
@@ -35,7 +35,7 @@ pub(super) async fn export(
     }
     let accept = headers.get(ACCEPT).and_then(|accept| accept.to_str().ok()).unwrap_or_default();
     let is_csv = preference(accept, "text", "csv") > preference(accept, "application", "json");
-    let layout = layout(&table, is_csv)?;
+    let layout = export_layout(&table, is_csv)?;
     let all_rows = Request::from(Query { limit: usize::MAX, ..Query::default() });
     let source = table.clone();
     let answer = blocking_query(move || source.answer(&all_rows, &conditions)).await?;
@@ -56,6 +56,7 @@ pub(super) async fn export(
 /// Returns the quality that an `Accept` header gives a media type, and how specific the range is
 /// that gives it.
 fn preference(accept: &str, kind: &str, subtype: &str) -> (f32, usize) {
+    // The ranges are in order of specificity, and the most specific one in the header decides.
     let ranges = ["*/*".to_owned(), format!("{kind}/*"), format!("{kind}/{subtype}")];
     let matching = accept.split(',').filter_map(|entry| {
         let mut parts = entry.split(';').map(str::trim);
@@ -64,18 +65,20 @@ fn preference(accept: &str, kind: &str, subtype: &str) -> (f32, usize) {
         let quality = parts.find_map(|part| part.strip_prefix("q=")?.parse::<f32>().ok());
         Some((quality.unwrap_or(1.0), specificity))
     });
+
+    // A quality of 0 means that the type is not acceptable.
     let best = matching.max_by_key(|(_, specificity)| *specificity);
     best.filter(|(quality, _)| *quality > 0.0).unwrap_or_default()
 }
 
-fn layout(table: &OpenTable, is_csv: bool) -> ApiResult<Layout> {
-    let names = names(table.outline());
+fn export_layout(table: &OpenTable, is_csv: bool) -> ApiResult<Layout> {
+    let column_names = column_names(table.outline());
     if !is_csv {
-        return Ok(json_objects(&names));
+        return Ok(json_objects(&column_names));
     }
 
     let mut opening = Vec::new();
-    let header = write_line(names.iter(), ',', csv_field, &mut opening);
+    let header = write_line(column_names.iter(), ',', csv_field, &mut opening);
     header.map_err(|error| ApiError::internal(&error))?;
     let lines =
         Layout::lines(|batch, row, out| write_line(batch.table().row(row), ',', csv_field, out));

@@ -63,11 +63,11 @@ impl Feed {
         let feed =
             xml.create_element("feed").with_attribute(("xmlns", "http://www.w3.org/2005/Atom"));
         feed.write_inner_content(|xml| {
-            text(xml, "id", &self.id)?;
-            text(xml, "title", &self.title)?;
-            text(xml, "updated", &moment(self.updated))?;
-            author(xml, &self.author, None)?;
-            text(xml, "generator", "Dela")?;
+            write_text(xml, "id", &self.id)?;
+            write_text(xml, "title", &self.title)?;
+            write_text(xml, "updated", &format_time(self.updated))?;
+            write_author(xml, &self.author, None)?;
+            write_text(xml, "generator", "Dela")?;
             for link in &self.links {
                 link.write(xml)?;
             }
@@ -86,7 +86,7 @@ impl Link {
     }
 
     fn write(&self, xml: &mut Xml) -> io::Result<()> {
-        let href = allowed(&self.href);
+        let href = without_forbidden_characters(&self.href);
         let element = xml.create_element("link").with_attributes([
             ("rel", self.rel),
             ("type", self.media_type),
@@ -103,44 +103,46 @@ impl Item {
             entry = entry.with_attribute(("xml:lang", language.as_str()));
         }
         entry.write_inner_content(|xml| {
-            text(xml, "id", &self.id)?;
-            text(xml, "title", &self.title)?;
-            text(xml, "updated", &moment(self.updated))?;
+            write_text(xml, "id", &self.id)?;
+            write_text(xml, "title", &self.title)?;
+            write_text(xml, "updated", &format_time(self.updated))?;
             if let Some(published) = self.published {
-                text(xml, "published", &moment(published))?;
+                write_text(xml, "published", &format_time(published))?;
             }
-            author(xml, &self.author, self.author_uri.as_deref())?;
+            write_author(xml, &self.author, self.author_uri.as_deref())?;
 
             for link in &self.links {
                 link.write(xml)?;
             }
             for category in &self.categories {
-                let term = allowed(category);
+                let term = without_forbidden_characters(category);
                 let element =
                     xml.create_element("category").with_attribute(("term", term.as_str()));
                 element.write_empty()?;
             }
-            text(xml, "summary", &shortened(&self.summary))
+            write_text(xml, "summary", &shortened(&self.summary))
         })?;
         Ok(())
     }
 }
 
 /// Writes an element that contains only text.
-fn text(xml: &mut Xml, name: &str, content: &str) -> io::Result<()> {
-    xml.create_element(name).write_text_content(BytesText::new(&allowed(content))).map(drop)
+fn write_text(xml: &mut Xml, name: &str, content: &str) -> io::Result<()> {
+    xml.create_element(name)
+        .write_text_content(BytesText::new(&without_forbidden_characters(content)))
+        .map(drop)
 }
 
-fn author(xml: &mut Xml, name: &str, uri: Option<&str>) -> io::Result<()> {
+fn write_author(xml: &mut Xml, name: &str, uri: Option<&str>) -> io::Result<()> {
     let author = xml.create_element("author").write_inner_content(|xml| {
-        text(xml, "name", name)?;
-        uri.map_or(Ok(()), |uri| text(xml, "uri", uri))
+        write_text(xml, "name", name)?;
+        uri.map_or(Ok(()), |uri| write_text(xml, "uri", uri))
     });
     author.map(drop)
 }
 
 /// Removes the characters that XML forbids even when they are escaped.
-fn allowed(text: &str) -> String {
+fn without_forbidden_characters(text: &str) -> String {
     let may_be = |c: &char| {
         matches!(c, '\t' | '\n' | '\r' | '\u{20}'..) && !matches!(c, '\u{fffe}' | '\u{ffff}')
     };
@@ -155,7 +157,7 @@ fn shortened(text: &str) -> String {
 }
 
 /// Formats a time as RFC 3339. Later times are clamped to the end of the year 9999.
-fn moment(at: Timestamp) -> String {
+fn format_time(at: Timestamp) -> String {
     /// The last second of the year 9999, in milliseconds.
     const LAST: u64 = 253_402_300_799_000;
     Timestamp::from_millis(at.as_millis().min(LAST)).to_string()

@@ -3,14 +3,20 @@
 use core::cmp::Reverse;
 
 use dela_catalogue::calendar::Day;
+use dela_catalogue::language::Language;
 use dela_core::files::availability::is_served;
 use dela_core::query::{DatasetName, Index};
 use dela_protocol::dcat::Text;
+use dela_protocol::edition::Edition;
 use dela_protocol::id::{AgencyId, EntityId};
 
 use super::document::{ATOM, Feed, Item, Link};
-use super::{Answer, ENTRIES, FeedRequest, NEW_EDITION, feed_id, language, without_extension};
+use super::{
+    ENTRIES, FeedRequest, FeedResponse, NEW_EDITION, feed_id, requested_language, without_extension,
+};
+use crate::app::App;
 use crate::error::{ApiError, ApiResult};
+use crate::public_url::PublicAddress;
 use crate::request::{Segment, blocking};
 use crate::response::conditional::Version;
 use crate::url::with_query;
@@ -19,16 +25,25 @@ use crate::url::with_query;
 struct Subject {
     title: String,
     page: String,
-    /// The datasets, each with its publisher.
-    datasets: Vec<(AgencyId, EntityId, String)>,
+    datasets: Vec<FeedDataset>,
+}
+
+/// A dataset whose editions are in a feed.
+struct FeedDataset {
+    agency: AgencyId,
+    id: EntityId,
+    publisher: String,
 }
 
 /// Resolves a feed's name to a specification with its datasets, or else to one dataset.
-fn subject(index: &Index, name: &str, language: &str) -> ApiResult<Subject> {
+fn resolve_subject(index: &Index, name: &str, language: &str) -> ApiResult<Subject> {
     if let Ok(specification) = index.specification(name) {
-        let datasets = index.participants(&specification)?.into_iter().map(|participant| {
-            (participant.named.agency, participant.named.dataset, participant.publisher)
-        });
+        let datasets =
+            index.participants(&specification)?.into_iter().map(|participant| FeedDataset {
+                agency: participant.named.agency,
+                id: participant.named.dataset,
+                publisher: participant.publisher,
+            });
         return Ok(Subject {
             title: specification.title.clone(),
             page: format!("/specification/{}", specification.id),
@@ -41,52 +56,24 @@ fn subject(index: &Index, name: &str, language: &str) -> ApiResult<Subject> {
     Ok(Subject {
         title,
         page: format!("/dataset/{}", summary.id),
-        datasets: vec![(summary.agency, summary.id, summary.publisher_name().to_owned())],
+        datasets: vec![FeedDataset {
+            agency: summary.agency,
+            id: summary.id,
+            publisher: summary.publisher_name().to_owned(),
+        }],
     })
 }
 
-pub(super) async fn feed(Segment(name): Segment, (app, address, request): FeedRequest) -> Answer {
+pub(super) async fn feed(
+    Segment(name): Segment,
+    (app, address, request): FeedRequest,
+) -> FeedResponse {
     blocking(move || {
         let index = &app.index;
-        let language = language(&request.query);
+        let language = requested_language(&request.query);
         let Subject { title, page, datasets } =
-            subject(index, without_extension(&name)?, language.tag())?;
-
-        let mut entries = Vec::new();
-        let served = datasets.iter().filter(|(agency, ..)| is_served(index, agency));
-        for (agency, id, publisher) in served {
-            for file in index.public_files(agency, id)? {
-                entries.extend(file.editions.iter().map(|edition| {
-                    let name = &*file.name;
-                    let hash = edition.file.to_string();
-                    let at = edition.issued_at;
-                    let link = if edition.tables.is_empty() {
-                        format!("/dataset/{id}")
-                    } else {
-                        with_query(
-                            &format!("/dataset/{id}/table"),
-                            [("_file", name), ("_edition", &hash)],
-                        )
-                    };
-                    Item {
-                        id: feed_id(&app, &format!("edition {id} {hash} {at}")),
-                        title: format!("{} {name}", NEW_EDITION.text(language)),
-                        language: Some(language.tag().to_owned()),
-                        author: publisher.clone(),
-                        author_uri: None,
-                        published: Some(at),
-                        updated: at,
-                        summary: format!("{publisher}, {}.", Day::of(at)),
-                        categories: Vec::new(),
-                        links: vec![Link::new("alternate", "text/html", address.of(&link))],
-                    }
-                }));
-            }
-
-            // Truncating after each dataset bounds the memory for a large combined table.
-            entries.sort_by_key(|entry| Reverse(entry.updated));
-            entries.truncate(ENTRIES);
-        }
+            resolve_subject(index, without_extension(&name)?, language.tag())?;
+        let entries = newest_editions(&app, &address, &datasets, language)?;
 
         let self_url = address.of(&with_query(&request.path, [("lang", language.tag())]));
         let feed = Feed {
@@ -100,8 +87,60 @@ pub(super) async fn feed(Segment(name): Segment, (app, address, request): FeedRe
             ],
             entries,
         };
-        let written = feed.write().map_err(|error| ApiError::internal(&error))?;
-        Version::of("editions").with(&written).answer(&request, ATOM, || Ok(written))
+        let xml = feed.write().map_err(|error| ApiError::internal(&error))?;
+        Version::of("editions").with(&xml).answer(&request, ATOM, || Ok(xml))
     })
     .await
+}
+
+/// Returns the entries for the newest editions in some datasets, newest first.
+fn newest_editions(
+    app: &App,
+    address: &PublicAddress,
+    datasets: &[FeedDataset],
+    language: Language,
+) -> ApiResult<Vec<Item>> {
+    let mut entries = Vec::new();
+    for dataset in datasets.iter().filter(|dataset| is_served(&app.index, &dataset.agency)) {
+        for file in app.index.public_files(&dataset.agency, &dataset.id)? {
+            for edition in &file.editions {
+                entries.push(edition_entry(app, address, dataset, &file.name, edition, language));
+            }
+        }
+
+        // Truncating after each dataset bounds the memory for a large combined table.
+        entries.sort_by_key(|entry| Reverse(entry.updated));
+        entries.truncate(ENTRIES);
+    }
+    Ok(entries)
+}
+
+fn edition_entry(
+    app: &App,
+    address: &PublicAddress,
+    FeedDataset { id, publisher, .. }: &FeedDataset,
+    file_name: &str,
+    edition: &Edition,
+    language: Language,
+) -> Item {
+    let hash = edition.file.to_string();
+    let issued_at = edition.issued_at;
+    let page = if edition.tables.is_empty() {
+        format!("/dataset/{id}")
+    } else {
+        with_query(&format!("/dataset/{id}/table"), [("_file", file_name), ("_edition", &hash)])
+    };
+
+    Item {
+        id: feed_id(app, &format!("edition {id} {hash} {issued_at}")),
+        title: format!("{} {file_name}", NEW_EDITION.text(language)),
+        language: Some(language.tag().to_owned()),
+        author: publisher.clone(),
+        author_uri: None,
+        published: Some(issued_at),
+        updated: issued_at,
+        summary: format!("{publisher}, {}.", Day::of(issued_at)),
+        categories: Vec::new(),
+        links: vec![Link::new("alternate", "text/html", address.of(&page))],
+    }
 }

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use dela_catalogue::language::{Words, words};
 use dela_tables::{Sentence, Warning, WarningCode, is_grouping_parameter};
 
 use super::TableRequest;
@@ -21,49 +22,62 @@ fn single_option(name: &str) -> Option<&str> {
     }
 }
 
+/// Returns why a parameter or its value has no effect. `is_replaced` says whether a later parameter
+/// sets the same option.
+fn reason_ignored(name: &str, value: &str, is_replaced: bool) -> Option<Words> {
+    let is_one_of = |allowed: &[&str]| allowed.iter().any(|word| word.eq_ignore_ascii_case(value));
+    let operator = name.rsplit_once("__").map_or("", |(_, operator)| operator);
+    let option = single_option(name);
+
+    if operator.ends_with("null") || operator.ends_with("blank") {
+        let is_boolean = is_one_of(&["", "true", "false", "1", "on"]);
+        (!is_boolean).then_some(words("har lästs som true", "was read as true; use true or false"))
+    } else if value.is_empty() {
+        let selects_columns =
+            matches!(name, "_columns" | "_col" | "_then_sort" | "_then_sort_desc");
+        let is_filter = option.is_none() && !is_grouping_parameter(name) && !selects_columns;
+        is_filter.then_some(words(
+            "saknar värde och används inte",
+            "has no value, so it filters nothing; COLUMN__isnull finds empty cells",
+        ))
+    } else if is_replaced && option == Some("_sort") {
+        Some(words(
+            "används inte, eftersom en senare parameter ersätter den; _then_sort lägger till en kolumn",
+            "is not applied, because a later parameter replaces it; _then_sort adds a column",
+        ))
+    } else if is_replaced {
+        Some(words(
+            "används inte, eftersom en senare parameter ersätter den",
+            "is not applied, because a later parameter replaces it",
+        ))
+    } else if operator == "sort" && !is_one_of(&["asc", "desc"]) {
+        Some(words("har lästs som asc", "was read as asc; use asc or desc"))
+    } else {
+        None
+    }
+}
+
 impl TableRequest {
     /// Returns a warning for each parameter that is ignored, or whose value is.
     pub(crate) fn ignored(&self) -> Vec<Warning> {
-        // For each option that takes a single value, the last pair that sets it.
-        let last: BTreeMap<_, _> = self
-            .non_empty_pairs()
-            .filter_map(|pair| Some((single_option(pair.0)?, pair)))
-            .collect();
+        let mut last_by_option = BTreeMap::new();
+        for (name, value) in self.non_empty_pairs() {
+            if let Some(option) = single_option(name) {
+                last_by_option.insert(option, (name, value));
+            }
+        }
 
         let warnings = self.rest.iter().filter_map(|(name, value)| {
-            let option = single_option(name);
-            let is_one_of =
-                |words: &[&str]| words.iter().any(|word| word.eq_ignore_ascii_case(value));
-            let operator = name.rsplit_once("__").map_or("", |(_, operator)| operator);
-            let reason = if operator.ends_with("null") || operator.ends_with("blank") {
-                (!is_one_of(&["", "true", "false", "1", "on"]))
-                    .then_some(["har lästs som true", "was read as true; use true or false"])
-            } else if value.is_empty() {
-                let is_filter = option.is_none()
-                    && !is_grouping_parameter(name)
-                    && !matches!(name.as_str(), "_columns" | "_col" | "_then_sort" | "_then_sort_desc");
-                is_filter.then_some([
-                    "saknar värde och används inte",
-                    "has no value, so it filters nothing; COLUMN__isnull finds empty cells",
-                ])
-            } else if option == Some("_sort") && last.get("_sort") != Some(&(name, value)) {
-                Some([
-                    "används inte, eftersom en senare parameter ersätter den; _then_sort lägger till en kolumn",
-                    "is not applied, because a later parameter replaces it; _then_sort adds a column",
-                ])
-            } else if last.get(option?) != Some(&(name, value)) {
-                Some([
-                    "används inte, eftersom en senare parameter ersätter den",
-                    "is not applied, because a later parameter replaces it",
-                ])
-            } else {
-                (operator == "sort" && !is_one_of(&["asc", "desc"]))
-                    .then_some(["har lästs som asc", "was read as asc; use asc or desc"])
-            };
+            let is_replaced = single_option(name)
+                .is_some_and(|option| last_by_option.get(option) != Some(&(name, value)));
+            let reason = reason_ignored(name, value, is_replaced)?;
 
             let parameter = shown(&format!("{name}={value}"));
-            let [swedish, english] = reason?.map(|reason| format!("{parameter} {reason}."));
-            Some(Warning::from_code(WarningCode::ParameterIgnored, Sentence { swedish, english }))
+            let message = Sentence {
+                swedish: format!("{parameter} {}.", reason.swedish),
+                english: format!("{parameter} {}.", reason.english),
+            };
+            Some(Warning::from_code(WarningCode::ParameterIgnored, message))
         });
         warnings.take(WARNINGS_MAX).collect()
     }

@@ -41,33 +41,38 @@ impl TableRequest {
         // The table refuses the first unknown column, and filters before it sorts.
         let mut pairs = self.non_empty_pairs();
         if let Some((name, value)) = pairs.find(|(name, value)| is_unknown_filter(name, value)) {
-            let detail = format!("{}, and no such parameter", no_column(name));
-            return Some(ApiError::bad_request(detail, hint_for(name, value)?));
+            let detail = format!("{}, and no such parameter", no_column_message(name));
+            return Some(ApiError::bad_request(detail, suggest_parameter(name, value)?));
         }
 
+        // Other APIs write a descending order as `_sort=-COLUMN`.
         let mut pairs = self.non_empty_pairs();
-        let (_, column) = pairs.find(|(name, value)| *name == "_sort" && is_unknown(value))?;
-        let hint =
-            format!("for descending order, use _sort_desc={}", shown(column.strip_prefix('-')?));
-        Some(ApiError::bad_request(no_column(column), hint))
+        let (_, sort_value) = pairs.find(|(name, value)| *name == "_sort" && is_unknown(value))?;
+        let column = sort_value.strip_prefix('-')?;
+        let hint = format!("for descending order, use _sort_desc={}", shown(column));
+        Some(ApiError::bad_request(no_column_message(sort_value), hint))
     }
 }
 
-fn no_column(name: &str) -> String {
+fn no_column_message(name: &str) -> String {
     format!("there is no column “{}”", name.chars().take(NAME_CHARS_MAX).collect::<String>())
 }
 
-fn hint_for(name: &str, value: &str) -> Option<String> {
+/// Returns the option that has this name in other APIs, ignoring case and punctuation.
+fn option_known_as(name: &str) -> Option<&'static str> {
     let letters = name.replace(|letter: char| !letter.is_alphanumeric(), "").to_lowercase();
+    let (option, _) = OPTIONS.iter().find(|(_, names)| names.contains(&letters.as_str()))?;
+    Some(option)
+}
+
+fn suggest_parameter(name: &str, value: &str) -> Option<String> {
     let option = match PageParameter::from_name(name) {
         Some(PageParameter::Size) => Some("_limit"),
         Some(PageParameter::Offset) => Some("_after"),
         Some(_) => {
             return Some("follow `next` in the response, or use _limit and _after".to_owned());
         }
-        None => {
-            OPTIONS.iter().find(|(_, names)| names.contains(&&*letters)).map(|(option, _)| *option)
-        }
+        None => option_known_as(name),
     };
 
     match (option, value.strip_prefix('-')) {

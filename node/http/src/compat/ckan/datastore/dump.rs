@@ -19,7 +19,7 @@ use super::selection::RowSelection;
 use crate::app::App;
 use crate::ckan_query::failure::Failure;
 use crate::compat::ckan::arguments::Arguments;
-use crate::compat::ckan::{help, parameters};
+use crate::compat::ckan::{help_url, parameters};
 use crate::compat::export::{Export, Layout};
 use crate::error::ApiError;
 use crate::public_url::PublicAddress;
@@ -56,11 +56,11 @@ pub(crate) async fn dump(
     let response = Box::pin(find_and_write(&app, &address, id, query, version)).await;
     response.unwrap_or_else(|failure| {
         let failure = match failure {
-            Failure::Validation("__junk", why) => Failure::BadRequest(why),
+            Failure::Validation(parameters::UNKNOWN_PARAMETERS, why) => Failure::BadRequest(why),
             Failure::Validation(name, why) => Failure::BadRequest(format!("{name}: {why}")),
             other => other,
         };
-        failure.respond(&help(&address, "datastore_search"))
+        failure.respond(&help_url(&address, "datastore_search"))
     })
 }
 
@@ -77,7 +77,7 @@ async fn find_and_write(
         return Err(Failure::BadRequest("callback is not supported for a dump".to_owned()));
     }
 
-    let table = super::table(app, address, id.clone(), &arguments).await?;
+    let table = super::find_resource_table(app, address, id.clone(), &arguments).await?;
     let name = arguments.text("format")?.unwrap_or_else(|| "csv".to_owned());
     let known = FORMATS.into_iter().find(|(_, known, _)| *known == name);
     let (format, extension, media_type) = known.ok_or_else(|| {
@@ -85,26 +85,28 @@ async fn find_and_write(
     })?;
 
     let is_distinct = arguments.flag("distinct", false)?;
-    let open = move || Ok::<_, Infallible>(select(&table, &arguments, format));
-    let opened = if is_distinct { blocking_large(open).await } else { blocking_query(open).await };
-    let (export, reader, facts) = opened??;
+    let prepare = move || Ok::<_, Infallible>(prepare_dump(&table, &arguments, format));
+    // Finding the distinct rows is costly.
+    let prepared =
+        if is_distinct { blocking_large(prepare).await } else { blocking_query(prepare).await };
+    let (export, reader, row_headers) = prepared??;
 
     let headers = [
         (CONTENT_TYPE, media_type.to_owned()),
         (CONTENT_DISPOSITION, attachment_disposition(&format!("{id}.{extension}"))),
     ];
     let body = export.respond(app, reader, version).await?;
-    Ok((headers, facts, body).into_response())
+    Ok((headers, row_headers, body).into_response())
 }
 
 /// Runs the query. Returns the rows to write, and the headers with their number and warnings.
-fn select(
+fn prepare_dump(
     table: &OpenTable,
     arguments: &Arguments,
     format: Format,
 ) -> Result<(Export, AnswerReader, HeaderMap), Failure> {
-    let offset = arguments.natural("offset")?;
-    let limit = arguments.natural("limit")?;
+    let offset = arguments.natural_number("offset")?;
+    let limit = arguments.natural_number("limit")?;
     if limit.is_none() && !table.outline().is_whole() {
         let why = "the file is too large or too irregular to be read in full; download the \
                    resource's url instead";
@@ -113,7 +115,7 @@ fn select(
     let has_bom = arguments.flag("bom", false)?;
     let selection = RowSelection::new(table, arguments)?;
     let page = selection.page(offset.unwrap_or(0), limit.unwrap_or(usize::MAX))?;
-    let layout = layout(&selection.fields, format, has_bom);
+    let layout = dump_layout(&selection.fields, format, has_bom);
     let layout = layout.map_err(|error| ApiError::internal(&error))?;
 
     let mut headers = answer_headers(table, &selection.answer);
@@ -121,7 +123,7 @@ fn select(
     Ok((Export::new(page, layout), selection.answer.reader, headers))
 }
 
-fn layout(fields: &[Field<'_>], format: Format, has_bom: bool) -> io::Result<Layout> {
+fn dump_layout(fields: &[Field<'_>], format: Format, has_bom: bool) -> io::Result<Layout> {
     let mut layout = match format {
         // The byte order mark is for spreadsheets, which would run formulas.
         Format::Delimited(delimiter) => records::delimited(fields, delimiter, has_bom)?,

@@ -24,6 +24,13 @@ use crate::request::table::{EDITION, VERSION};
 const COMPARISONS_MAX: usize = 100;
 const DEPTH_MAX: usize = 10;
 
+/// How a range treats the [odd](Column::is_odd) cells of its column.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum OddCells {
+    FailRanges,
+    PassRanges,
+}
+
 /// A condition on rows.
 #[derive(Debug)]
 pub(super) enum Condition<'t> {
@@ -37,10 +44,10 @@ impl<'t> Condition<'t> {
     /// Parses `filters`.
     pub(super) fn read(table: &'t Table, arguments: &Arguments) -> Result<Self, Failure> {
         let mut parser = Parser { table, comparisons: 0 };
-        match &*filters(arguments)? {
-            Value::Array(members) if !members.is_empty() => parser.alternatives(members, 0),
+        match &*parse_filters(arguments)? {
+            Value::Array(members) if !members.is_empty() => parser.parse_alternatives(members, 0),
             Value::Null | Value::Array(_) => Ok(Self::All(Vec::new())),
-            other => parser.object(other, 0),
+            other => parser.parse_object(other, 0),
         }
     }
 
@@ -55,36 +62,34 @@ impl<'t> Condition<'t> {
         request: &mut Request,
         table: &OpenTable,
     ) -> Result<(), QueryError> {
+        let has_room_for_filter = request.query.filters.len() < FILTERS_MAX;
         match self {
             Self::All(members) => {
                 members.iter().try_for_each(|member| member.add_to(request, table))
             }
-            Self::Any(members) if members.len() == 1 => {
-                members.iter().try_for_each(|only| only.add_to(request, table))
-            }
-            Self::Column(column, comparison, value)
-                if request.query.filters.len() < FILTERS_MAX =>
-            {
+            Self::Any(members) if let [only] = members.as_slice() => only.add_to(request, table),
+            Self::Column(column, comparison, value) if has_room_for_filter => {
                 let column = column.key().to_owned();
                 let filter = Filter { column, comparison: *comparison, value: value.clone() };
                 request.query.filters.push(filter);
                 Ok(())
             }
+            // No filter can express the rest, so they limit the request to the rows that they match.
             _ => {
-                let all_rows = || (Vec::new(), table.numbered_rows(Some(0..u32::MAX)));
-                let (columns, rows) = request.within.get_or_insert_with(all_rows);
-                self.list_columns(columns);
-                rows.intersect(&self.rows(table, false)?);
+                let unrestricted = || (Vec::new(), table.numbered_rows(Some(0..u32::MAX)));
+                let (columns, rows) = request.within.get_or_insert_with(unrestricted);
+                self.add_column_names(columns);
+                rows.intersect(&self.matching_rows(table, OddCells::FailRanges)?);
                 Ok(())
             }
         }
     }
 
-    fn list_columns(&self, columns: &mut Vec<String>) {
+    fn add_column_names(&self, columns: &mut Vec<String>) {
         match self {
             Self::All(members) | Self::Any(members) => {
                 for member in members {
-                    member.list_columns(columns);
+                    member.add_column_names(columns);
                 }
             }
             Self::Column(column, ..) if !columns.iter().any(|name| name == column.key()) => {
@@ -108,22 +113,26 @@ impl<'t> Condition<'t> {
         }
     }
 
-    /// Returns the rows that match. With `passes_odd`, odd cells are in every range.
-    pub(super) fn rows(&self, table: &OpenTable, passes_odd: bool) -> Result<RowSet, QueryError> {
+    /// Returns the rows that match.
+    pub(super) fn matching_rows(
+        &self,
+        table: &OpenTable,
+        odd_cells: OddCells,
+    ) -> Result<RowSet, QueryError> {
         Ok(match self {
             Self::All(members) => {
-                let mut rows = table.numbered_rows(Some(0..u32::MAX));
+                let mut in_all = table.numbered_rows(Some(0..u32::MAX));
                 for member in members {
-                    rows.intersect(&member.rows(table, passes_odd)?);
+                    in_all.intersect(&member.matching_rows(table, odd_cells)?);
                 }
-                rows
+                in_all
             }
             Self::Any(members) => {
-                let mut rows = table.numbered_rows(None);
+                let mut in_any = table.numbered_rows(None);
                 for member in members {
-                    rows.union(&member.rows(table, passes_odd)?);
+                    in_any.union(&member.matching_rows(table, odd_cells)?);
                 }
-                rows
+                in_any
             }
             Self::Ids(ids) => table.numbered_rows(ids.iter().map(row_numbers)),
             Self::Column(column, comparison, value) => {
@@ -132,7 +141,7 @@ impl<'t> Condition<'t> {
                 let filter = Filter { column: column.to_owned(), comparison, value: value.clone() };
                 let mut rows =
                     table.matching_rows(&Query { filters: vec![filter], ..Query::default() })?;
-                if passes_odd && is_range(comparison) {
+                if odd_cells == OddCells::PassRanges && is_range(comparison) {
                     rows.union(&table.odd_rows(column)?);
                 }
                 rows
@@ -141,7 +150,7 @@ impl<'t> Condition<'t> {
     }
 }
 
-fn filters(arguments: &Arguments) -> Result<Cow<'_, Value>, Failure> {
+fn parse_filters(arguments: &Arguments) -> Result<Cow<'_, Value>, Failure> {
     match arguments.value("filters") {
         Some(Value::String(text)) => {
             serde_json::from_str(text).map_err(|_| invalid("Cannot parse JSON"))
@@ -157,25 +166,40 @@ pub(super) fn is_pin(key: &str) -> bool {
 
 /// Returns the edition or the version that a request names: as an argument, or in a `next_page`
 /// anywhere in its filters.
-pub(super) fn pin(arguments: &Arguments, name: &'static str) -> Result<Option<String>, Failure> {
-    let mut found = arguments.text(name)?;
-    let filters = filters(arguments)?;
-    // Each value comes with whether it is the condition on a field, whose keys are not columns.
+pub(super) fn pinned_value(
+    arguments: &Arguments,
+    name: &'static str,
+) -> Result<Option<String>, Failure> {
+    let mut pinned = arguments.text(name)?;
+    let filters = parse_filters(arguments)?;
+
+    // A `next_page` filter has the pin beside a field's operators: `{"_id": {"gt": 9, "_edition": …}}`.
+    // Elsewhere, a key with that name is a column.
     let mut pending = vec![(&*filters, false)];
-    while let Some((value, is_on_field)) = pending.pop() {
-        if let Some(members) = value.as_array() {
-            pending.extend(members.iter().map(|member| (member, is_on_field)));
-        }
-        if !is_on_field {
-            let members = value.as_object().into_iter().flatten();
-            pending.extend(members.map(|(key, member)| (member, key != "$or" && key != "$and")));
-        } else if let Some(named) = value.get(name).map(as_text)
-            && *found.get_or_insert_with(|| named.clone()) != named
-        {
-            return Err(invalid(format!("The request has two different values for {name}")));
+    while let Some((value, is_field_condition)) = pending.pop() {
+        match value {
+            Value::Array(members) => {
+                pending.extend(members.iter().map(|member| (member, is_field_condition)));
+            }
+            Value::Object(operators) if is_field_condition => {
+                let Some(stated) = operators.get(name).map(as_text) else { continue };
+                if pinned.as_ref().is_some_and(|earlier| *earlier != stated) {
+                    return Err(invalid(format!(
+                        "The request has two different values for {name}"
+                    )));
+                }
+                pinned = Some(stated);
+            }
+            Value::Object(members) => {
+                for (key, member) in members {
+                    let is_field = key != "$or" && key != "$and";
+                    pending.push((member, is_field));
+                }
+            }
+            _ => {}
         }
     }
-    Ok(found)
+    Ok(pinned)
 }
 
 /// Returns the indices of the rows with these values of `_id`.
@@ -198,7 +222,7 @@ struct Parser<'t> {
 }
 
 impl<'t> Parser<'t> {
-    fn object(&mut self, value: &Value, depth: usize) -> Result<Condition<'t>, Failure> {
+    fn parse_object(&mut self, value: &Value, depth: usize) -> Result<Condition<'t>, Failure> {
         let object = value.as_object();
         let object =
             object.ok_or_else(|| invalid("Filters must be an object or a list of objects"))?;
@@ -209,10 +233,12 @@ impl<'t> Parser<'t> {
         let mut all = Vec::new();
         for (key, value) in object {
             match (key.as_str(), value) {
-                ("$or", Value::Array(members)) => all.push(self.alternatives(members, depth + 1)?),
+                ("$or", Value::Array(members)) => {
+                    all.push(self.parse_alternatives(members, depth + 1)?);
+                }
                 ("$and", Value::Array(members)) => {
                     for member in members {
-                        all.push(self.object(member, depth + 1)?);
+                        all.push(self.parse_object(member, depth + 1)?);
                     }
                 }
                 ("$or" | "$and", _) => {
@@ -220,11 +246,13 @@ impl<'t> Parser<'t> {
                 }
                 (key, _) => {
                     // `$$` escapes the first character of a name such as `$or`.
-                    let name =
-                        key.strip_prefix('$').filter(|rest| rest.starts_with('$')).unwrap_or(key);
+                    let name = match key.strip_prefix('$') {
+                        Some(unescaped) if unescaped.starts_with('$') => unescaped,
+                        _ => key,
+                    };
                     let field = Field::find(self.table, name)
                         .ok_or_else(|| field::unknown("filters", self.table, name))?;
-                    all.push(self.field(field, value)?);
+                    all.push(self.parse_field_condition(field, value)?);
                 }
             }
         }
@@ -234,8 +262,12 @@ impl<'t> Parser<'t> {
         Ok(Condition::All(all))
     }
 
-    fn alternatives(&mut self, members: &[Value], depth: usize) -> Result<Condition<'t>, Failure> {
-        let any = members.iter().map(|member| self.object(member, depth));
+    fn parse_alternatives(
+        &mut self,
+        members: &[Value],
+        depth: usize,
+    ) -> Result<Condition<'t>, Failure> {
+        let any = members.iter().map(|member| self.parse_object(member, depth));
         let any: Vec<_> = any.collect::<Result<_, _>>()?;
         if any.is_empty() || any.iter().any(Condition::is_always_true) {
             return Err(invalid(
@@ -246,7 +278,11 @@ impl<'t> Parser<'t> {
     }
 
     /// Parses the condition on one field: a value, an object of operators, or a list of either.
-    fn field(&mut self, field: Field<'t>, value: &Value) -> Result<Condition<'t>, Failure> {
+    fn parse_field_condition(
+        &mut self,
+        field: Field<'t>,
+        value: &Value,
+    ) -> Result<Condition<'t>, Failure> {
         match value {
             // A pin is a key that names the table's edition or version, and is not an operator.
             Value::Object(operators) if operators.keys().all(|name| is_pin(name)) => {
@@ -254,34 +290,36 @@ impl<'t> Parser<'t> {
             }
             Value::Object(operators) => {
                 let operators = operators.iter().filter(|(name, _)| !is_pin(name));
-                let all = operators.map(|(name, value)| self.operator(field, name, value));
-                Ok(Condition::All(all.collect::<Result<_, _>>()?))
+                let conditions =
+                    operators.map(|(name, value)| self.parse_operator(field, name, value));
+                Ok(Condition::All(conditions.collect::<Result<_, _>>()?))
             }
             Value::Array(members) => {
                 let (objects, values): (Vec<&Value>, Vec<&Value>) =
                     members.iter().partition(|member| member.is_object());
-                let mut any = Vec::new();
-                if objects.is_empty() || !values.is_empty() {
-                    any.push(self.one_of(field, &values)?);
+                let mut alternatives = Vec::new();
+                // An empty list counts as a list of values, which no row matches.
+                if members.is_empty() || !values.is_empty() {
+                    alternatives.push(self.equals_any(field, &values)?);
                 }
                 for object in objects {
-                    any.push(self.field(field, object)?);
+                    alternatives.push(self.parse_field_condition(field, object)?);
                 }
-                Ok(Condition::Any(any))
+                Ok(Condition::Any(alternatives))
             }
-            one => self.one_of(field, &[one]),
+            single => self.equals_any(field, &[single]),
         }
     }
 
-    fn operator(
+    fn parse_operator(
         &mut self,
         field: Field<'t>,
         name: &str,
         value: &Value,
     ) -> Result<Condition<'t>, Failure> {
         let comparison = match (name, value) {
-            ("eq", _) => return self.one_of(field, &[value]),
-            ("in", Value::Array(values)) => return self.one_of(field, &Vec::from_iter(values)),
+            ("eq", _) => return self.equals_any(field, &[value]),
+            ("in", Value::Array(values)) => return self.equals_any(field, &Vec::from_iter(values)),
             ("in", _) => return Err(invalid("The operator in needs a list")),
             ("gt", _) => Comparison::StrictlyGreater,
             ("gte", _) => Comparison::Greater,
@@ -294,7 +332,7 @@ impl<'t> Parser<'t> {
             }
         };
 
-        self.count()?;
+        self.count_comparison()?;
         let text = operand(value)?;
         if text.is_empty() {
             return Err(invalid(format!("The operator {name} needs a value")));
@@ -313,8 +351,12 @@ impl<'t> Parser<'t> {
         }]))
     }
 
-    fn one_of(&mut self, field: Field<'t>, values: &[&Value]) -> Result<Condition<'t>, Failure> {
-        self.count()?;
+    fn equals_any(
+        &mut self,
+        field: Field<'t>,
+        values: &[&Value],
+    ) -> Result<Condition<'t>, Failure> {
+        self.count_comparison()?;
         let texts: Vec<String> = values.iter().copied().map(operand).collect::<Result<_, _>>()?;
         let Field::Column(column) = field else {
             let ids = texts.iter().map(|text| parse_id(text).map(|id| id..=id));
@@ -331,7 +373,7 @@ impl<'t> Parser<'t> {
         })
     }
 
-    fn count(&mut self) -> Result<(), Failure> {
+    fn count_comparison(&mut self) -> Result<(), Failure> {
         self.comparisons += 1;
         if self.comparisons > COMPARISONS_MAX {
             return Err(invalid(format!("More than {COMPARISONS_MAX} comparisons")));

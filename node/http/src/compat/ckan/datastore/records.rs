@@ -30,21 +30,25 @@ impl<'a> Cell<'a> {
 }
 
 /// Returns for each field whether it is the row number.
-fn are_ids(fields: &[Field<'_>]) -> Vec<bool> {
+fn id_flags(fields: &[Field<'_>]) -> Vec<bool> {
     fields.iter().map(|field| matches!(field, Field::Id)).collect()
 }
 
 /// Returns the `_id` of a row in a batch.
-fn id(batch: &Batch, row: usize) -> i64 {
+fn row_id(batch: &Batch, row: usize) -> i64 {
     batch.places().get(row).copied().map_or(0, id_of)
 }
 
 /// Returns the cells of a row. The batch has a column for each field that is not the row number.
-fn cells<'a>(are_ids: &[bool], batch: &'a Batch, row: usize) -> impl Iterator<Item = Cell<'a>> {
+fn row_cells<'a>(
+    id_flags: &[bool],
+    batch: &'a Batch,
+    row: usize,
+) -> impl Iterator<Item = Cell<'a>> {
     let mut columns = batch.table().columns().iter();
-    are_ids.iter().filter_map(move |is_id| {
+    id_flags.iter().filter_map(move |is_id| {
         if *is_id {
-            Some(Cell::Id(id(batch, row)))
+            Some(Cell::Id(row_id(batch, row)))
         } else {
             columns.next().map(|column| Cell::Value(column, column.value(row)))
         }
@@ -69,11 +73,11 @@ fn json_array(
     (open, close): (&'static str, &'static str),
     keys: Vec<String>,
 ) -> Layout {
-    let are_ids = are_ids(fields);
+    let id_flags = id_flags(fields);
     let name_bytes = keys.iter().map(String::len).sum();
     let row = move |batch: &Batch, row: usize, out: &mut Vec<u8>| -> io::Result<()> {
         out.write_all(open.as_bytes())?;
-        for (index, (cell, key)) in cells(&are_ids, batch, row).zip(&keys).enumerate() {
+        for (index, (cell, key)) in row_cells(&id_flags, batch, row).zip(&keys).enumerate() {
             write!(out, "{}{key}", if index > 0 { "," } else { "" })?;
             match cell {
                 Cell::Id(id) => write!(out, "{id}")?,
@@ -91,9 +95,9 @@ pub(super) fn lines(
     delimiter: char,
     quote: fn(&str, char) -> Cow<'_, str>,
 ) -> Layout {
-    let are_ids = are_ids(fields);
+    let id_flags = id_flags(fields);
     Layout::lines(move |batch, row, out| {
-        write_line(cells(&are_ids, batch, row).map(Cell::text), delimiter, quote, out)
+        write_line(row_cells(&id_flags, batch, row).map(Cell::text), delimiter, quote, out)
     })
 }
 
@@ -113,22 +117,23 @@ pub(super) fn delimited(
 /// Returns the layout of CKAN's XML: a `row` element for each row. A leading `_id` is an attribute
 /// of it.
 pub(super) fn xml(fields: &[Field<'_>]) -> Layout {
+    // A leading `_id` is an attribute of the row, and the other fields are its elements.
     let (has_id, fields) = match fields {
-        [Field::Id, rest @ ..] => (true, rest),
+        [Field::Id, others @ ..] => (true, others),
         all => (false, all),
     };
-    let are_ids = are_ids(fields);
+    let id_flags = id_flags(fields);
     let names = element_names(fields);
     // Each name is written twice, in the start tag and in the end tag.
     let name_bytes = names.iter().map(|name| 2 * name.len()).sum();
 
     let row = move |batch: &Batch, row: usize, out: &mut Vec<u8>| -> io::Result<()> {
         if has_id {
-            write!(out, "<row _id=\"{}\">", id(batch, row))?;
+            write!(out, "<row _id=\"{}\">", row_id(batch, row))?;
         } else {
             out.write_all(b"<row>")?;
         }
-        for (text, name) in cells(&are_ids, batch, row).map(Cell::text).zip(&names) {
+        for (text, name) in row_cells(&id_flags, batch, row).map(Cell::text).zip(&names) {
             if text.is_empty() {
                 write!(out, "<{name} xsi:nil=\"true\" />")?;
             } else {
@@ -161,33 +166,40 @@ fn xml_text(text: &str) -> String {
 /// Returns a valid and unique element name for each field. As in CKAN, spaces become underscores,
 /// and other characters that a name cannot have are dropped.
 fn element_names(fields: &[Field<'_>]) -> Vec<String> {
-    let is_allowed = |c: &char| {
-        let is_letter =
-            c.is_alphabetic() && matches!(c, '\u{c0}'..='\u{1fff}' | '\u{3041}'..='\u{d7a3}');
-        is_letter || c.is_ascii_alphanumeric() || "_.-".contains(*c)
-    };
-
     let mut taken = HashSet::new();
-    let mut suffixes = HashMap::<String, usize>::new();
-    let names = fields.iter().map(|field| {
-        let allowed: String = field.name().replace(' ', "_").chars().filter(is_allowed).collect();
-        let is_no_start = |c: char| c.is_ascii_digit() || matches!(c, '.' | '-');
-        let mut base = allowed.trim_start_matches(is_no_start);
-        if let Some((start, rest)) = base.split_at_checked(3)
-            && start.eq_ignore_ascii_case("xml")
-        {
-            base = rest.trim_start_matches(is_no_start);
-        }
-        // CKAN writes an empty name for a column such as `2024`, which no parser accepts.
-        let base = if base.is_empty() { format!("_{allowed}") } else { base.to_owned() };
-
+    let mut next_suffixes = HashMap::<String, usize>::new();
+    let unique_names = fields.iter().map(|field| {
+        let base = element_name(field.name());
         let mut name = base.clone();
         while !taken.insert(name.clone()) {
-            let suffix = suffixes.entry(base.clone()).or_default();
+            let suffix = next_suffixes.entry(base.clone()).or_default();
             name = format!("{base}_{suffix}");
             *suffix += 1;
         }
         name
     });
-    names.collect()
+    unique_names.collect()
+}
+
+fn element_name(field_name: &str) -> String {
+    let allowed: String =
+        field_name.replace(' ', "_").chars().filter(|c| is_name_character(*c)).collect();
+
+    // XML forbids a name that starts with a digit, a full stop, a hyphen or `xml`.
+    let cannot_start_name = |c: char| c.is_ascii_digit() || matches!(c, '.' | '-');
+    let mut name = allowed.trim_start_matches(cannot_start_name);
+    if let Some((prefix, after_prefix)) = name.split_at_checked("xml".len())
+        && prefix.eq_ignore_ascii_case("xml")
+    {
+        name = after_prefix.trim_start_matches(cannot_start_name);
+    }
+
+    // CKAN writes an empty name for a column such as `2024`, which no parser accepts.
+    if name.is_empty() { format!("_{allowed}") } else { name.to_owned() }
+}
+
+fn is_name_character(c: char) -> bool {
+    let is_letter =
+        c.is_alphabetic() && matches!(c, '\u{c0}'..='\u{1fff}' | '\u{3041}'..='\u{d7a3}');
+    is_letter || c.is_ascii_alphanumeric() || "_.-".contains(c)
 }

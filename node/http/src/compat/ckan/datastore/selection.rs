@@ -11,7 +11,7 @@ use dela_tables::{
 };
 
 use super::field::{self, Field, ID};
-use super::filters::Condition;
+use super::filters::{Condition, OddCells};
 use crate::ckan_query::failure::Failure;
 use crate::compat::ckan::arguments::{Arguments, as_text};
 use crate::error::ApiError;
@@ -40,7 +40,7 @@ impl<'t> RowSelection<'t> {
     /// Runs the query in the arguments.
     pub(super) fn new(table: &'t OpenTable, arguments: &Arguments) -> Result<Self, Failure> {
         let outline = table.outline();
-        let fields = fields(outline, arguments)?;
+        let fields = selected_fields(outline, arguments)?;
         let keys = sort_keys(outline, arguments)?;
         let condition = Condition::read(outline, arguments)?;
         // Rows with `_id` are all different.
@@ -48,18 +48,22 @@ impl<'t> RowSelection<'t> {
         let is_distinct = arguments.flag("distinct", false)? && !has_id;
         let words = word_query(arguments)?;
 
-        let answer = answer(table, arguments, &words, &condition, &fields)?;
+        let answer = run_query(table, arguments, &words, &condition, &fields)?;
         let mut rows = answer.cursor.listed_rows().unwrap_or_else(|| table.numbered_rows(None));
-        let left_out = left_out(table, &words, &condition, &rows);
+        let left_out = count_left_out(table, &words, &condition, &rows);
         let left_out = left_out.map_err(|error| field::rejected("filters", error))?;
         if is_distinct {
-            rows = distinct(&answer, &rows, &fields, &keys)?;
+            rows = distinct_rows(&answer, &rows, &fields, &keys)?;
         }
 
+        // A filter on `_id` can page the rows only if they are in the order of their numbers.
+        let has_row_numbers = !is_distinct && outline.column(ID).is_none();
         let id_descends = match keys.first() {
-            _ if is_distinct || outline.column(ID).is_some() => None,
-            None => Some(false),
-            Some(key) => matches!(key.field, Field::Id).then_some(key.descending),
+            None if has_row_numbers => Some(false),
+            Some(SortKey { field: Field::Id, descending, .. }) if has_row_numbers => {
+                Some(*descending)
+            }
+            _ => None,
         };
         Ok(Self { answer, fields, keys, rows, left_out, id_descends })
     }
@@ -85,7 +89,7 @@ impl<'t> RowSelection<'t> {
 }
 
 /// Asks the table, as the API does for the same filters.
-fn answer(
+fn run_query(
     table: &OpenTable,
     arguments: &Arguments,
     words: &Query,
@@ -97,7 +101,8 @@ fn answer(
     request.query.columns = columns.map(|field| field.name().to_owned()).collect();
     condition.add_to(&mut request, table).map_err(|error| field::rejected("filters", error))?;
 
-    table.answer(&request, &super::conditions(arguments)?).map_err(|error| match error {
+    table.answer(&request, &super::read_conditions(arguments)?).map_err(|error| match error {
+        // If the words fail on their own, the fault is in `q`.
         TableError::Query(error) if table.matching_rows(words).is_err() => {
             field::rejected("q", error)
         }
@@ -107,7 +112,7 @@ fn answer(
 }
 
 /// Counts the rows that fail only because a range meets an odd cell, also inside an alternative.
-fn left_out(
+fn count_left_out(
     table: &OpenTable,
     words: &Query,
     condition: &Condition<'_>,
@@ -116,27 +121,33 @@ fn left_out(
     if !condition.skips_odd_cells(table) {
         return Ok(0);
     }
-    let mut with_odd = condition.rows(table, true)?;
+    let mut with_odd = condition.matching_rows(table, OddCells::PassRanges)?;
     with_odd.intersect(&table.matching_rows(words)?);
     Ok(with_odd.count().saturating_sub(matching.count()))
 }
 
 /// Resolves `fields`, in the given order. The default is `_id` and all columns.
-fn fields<'t>(table: &'t Table, arguments: &Arguments) -> Result<Vec<Field<'t>>, Failure> {
+fn selected_fields<'t>(table: &'t Table, arguments: &Arguments) -> Result<Vec<Field<'t>>, Failure> {
     let names = arguments.columns("fields")?;
-    let has_ids = table.column(ID).is_none();
+    let has_row_numbers = table.column(ID).is_none();
+    let mut fields = Vec::new();
     if names.is_empty() {
-        let columns = table.columns().iter().map(Field::Column);
-        return Ok(has_ids.then_some(Field::Id).into_iter().chain(columns).collect());
+        if has_row_numbers {
+            fields.push(Field::Id);
+        }
+        fields.extend(table.columns().iter().map(Field::Column));
+        return Ok(fields);
     }
 
-    let mut fields = Vec::new();
-    for (index, run) in names.split(|name| has_ids && name == ID).enumerate() {
-        if index > 0 {
+    // The table does not know `_id`, so it resolves the runs of names before and after it. It needs
+    // whole runs, because it joins the parts of a name that contains commas.
+    let runs = names.split(|name| has_row_numbers && name == ID);
+    for (index, run) in runs.enumerate() {
+        let follows_id = index > 0;
+        if follows_id {
             fields.push(Field::Id);
         }
         if !run.is_empty() {
-            // The table joins the parts of names that contain commas.
             let page = table.page(&Query { columns: run.to_vec(), ..Query::default() }, Vec::new());
             let page = page.map_err(|error| field::rejected("fields", error))?;
             fields.extend(page.columns().map(Field::Column));
@@ -151,6 +162,7 @@ fn word_query(arguments: &Arguments) -> Result<Query, Failure> {
         return Err(Failure::Validation("plain", "Only plain-text search is supported".to_owned()));
     }
 
+    // `q` is a text to find in any column, or an object with a text for each column.
     let by_column = arguments.object("q");
     let anywhere = if by_column.is_some() { None } else { arguments.text("q")? };
     let words = [anywhere, arguments.text("full_text")?];
@@ -173,7 +185,7 @@ fn word_query(arguments: &Arguments) -> Result<Query, Failure> {
 }
 
 /// Keeps the first of the rows that are equal in all fields.
-fn distinct(
+fn distinct_rows(
     answer: &Answer,
     rows: &RowSet,
     fields: &[Field<'_>],
@@ -206,38 +218,45 @@ struct SortKey<'t> {
 impl<'t> SortKey<'t> {
     /// Parses `NAME [asc|desc] [nulls first|last]`. The name may be in double quotes.
     fn parse(table: &'t Table, clause: &str) -> Option<Self> {
-        let nulls = |end| strip_word(strip_word(clause, end)?, "nulls");
-        let (rest, nulls_first) = match nulls("first") {
-            Some(rest) => (rest, true),
-            None => (nulls("last").unwrap_or(clause), false),
-        };
-        let (name, descending) = match strip_word(rest, "desc") {
-            Some(name) => (name.trim(), true),
-            None => (strip_word(rest, "asc").unwrap_or(rest).trim(), false),
-        };
-        let unquoted = || Field::find(table, name.strip_prefix('"')?.strip_suffix('"')?);
-        Some(Self { field: Field::find(table, name).or_else(unquoted)?, descending, nulls_first })
+        // The clause is `NAME [asc|desc] [nulls first|last]`, and is read from its end.
+        let strip_nulls = |position| strip_last_word(strip_last_word(clause, position)?, "nulls");
+        let before_nulls_first = strip_nulls("first");
+        let nulls_first = before_nulls_first.is_some();
+        let clause = before_nulls_first.or_else(|| strip_nulls("last")).unwrap_or(clause);
+
+        let before_desc = strip_last_word(clause, "desc");
+        let descending = before_desc.is_some();
+        let name = before_desc.or_else(|| strip_last_word(clause, "asc")).unwrap_or(clause).trim();
+
+        let find_unquoted = || Field::find(table, name.strip_prefix('"')?.strip_suffix('"')?);
+        let field = Field::find(table, name).or_else(find_unquoted)?;
+        Some(Self { field, descending, nulls_first })
     }
 }
 
 /// Removes the last word of a text if it is `word`, in any case.
-fn strip_word<'a>(text: &'a str, word: &str) -> Option<&'a str> {
+fn strip_last_word<'a>(text: &'a str, word: &str) -> Option<&'a str> {
     let (rest, last) = text.trim_end().rsplit_once(' ')?;
     last.eq_ignore_ascii_case(word).then_some(rest)
+}
+
+/// Splits a text at its commas, except those in a column's name.
+fn split_sort_clauses<'a>(table: &Table, text: &'a str) -> impl Iterator<Item = &'a str> {
+    // A name may contain commas, with or without quotation marks around it.
+    let is_single_clause = SortKey::parse(table, text).is_some();
+    let mut is_quoted = false;
+    let clauses = text.split(move |c: char| {
+        is_quoted ^= c == '"';
+        c == ',' && !is_quoted && !is_single_clause
+    });
+    clauses.filter(|clause| !clause.trim().is_empty())
 }
 
 /// Parses `sort`: a list of clauses, or clauses with commas between them.
 fn sort_keys<'t>(table: &'t Table, arguments: &Arguments) -> Result<Vec<SortKey<'t>>, Failure> {
     let mut keys: Vec<SortKey<'t>> = Vec::new();
     for text in arguments.texts("sort")? {
-        // A name may contain commas.
-        let is_one = SortKey::parse(table, &text).is_some();
-        let mut is_quoted = false;
-        let clauses = text.split(|c: char| {
-            is_quoted ^= c == '"';
-            c == ',' && !is_quoted && !is_one
-        });
-        for clause in clauses.filter(|clause| !clause.trim().is_empty()) {
+        for clause in split_sort_clauses(table, &text) {
             if keys.len() == SORT_KEYS_MAX {
                 return Err(Failure::Validation(
                     "sort",
