@@ -68,46 +68,49 @@ impl StoredColumn {
     /// Returns the values of these sorted rows.
     pub(crate) fn read(&self, rows: &[u32]) -> Result<ArrayRef> {
         if let Some(amounts) = self.reader.amounts(rows).map_err(external)? {
-            // `amounts` has `i128::MIN` for a row without a number, which becomes `NULL`.
-            if self.data_type == DataType::Int64 {
-                let integers = amounts.into_iter().map(|amount| i64::try_from(amount).ok());
-                return Ok(Arc::new(integers.collect::<Int64Array>()));
-            }
-            let has_nulls = amounts.contains(&i128::MIN);
-            let nulls =
-                has_nulls.then(|| amounts.iter().map(|amount| *amount != i128::MIN).collect());
-            let decimals = Decimal128Array::new(amounts.into(), nulls);
-            return Ok(Arc::new(decimals.with_data_type(self.data_type.clone())));
+            return Ok(self.amount_array(amounts));
         }
 
         // Values are looked up one by one until that has cost as much as loading the dictionary.
-        let (values, bytes, is_in_row_order) = self.reader.dictionary_size();
-        let read = self.rows_read.fetch_add(rows.len(), Ordering::Relaxed) + rows.len();
-        let is_rarely_read = read < values as usize / LOOKUP_COST;
-        let is_too_large = bytes + 16 * values as usize > DICTIONARY_BYTES_MAX;
+        let (value_count, value_bytes, is_in_row_order) = self.reader.dictionary_size();
+        let rows_read = self.rows_read.fetch_add(rows.len(), Ordering::Relaxed) + rows.len();
+        let is_rarely_read = rows_read < value_count as usize / LOOKUP_COST;
+        let is_too_large = value_bytes + 16 * value_count as usize > DICTIONARY_BYTES_MAX;
         if is_in_row_order || is_rarely_read || is_too_large {
-            return self.build(&|visit| self.reader.values(rows, visit));
+            return self.build_array(&|visit| self.reader.values(rows, visit));
         }
 
-        let loaded = match self.dictionary.get() {
+        let dictionary = match self.dictionary.get() {
             Some(dictionary) => Arc::clone(dictionary),
-            None => self.values(0..values)?,
+            None => self.values(0..value_count)?,
         };
         let codes = UInt32Array::from(self.reader.codes(rows).map_err(external)?);
-        Ok(take(self.dictionary.get_or_init(|| loaded), &codes, None)?)
+        Ok(take(self.dictionary.get_or_init(|| dictionary), &codes, None)?)
+    }
+
+    fn amount_array(&self, amounts: Vec<i128>) -> ArrayRef {
+        // `amounts` has `i128::MIN` for a row without a number, which becomes `NULL`.
+        if self.data_type == DataType::Int64 {
+            let integers = amounts.into_iter().map(|amount| i64::try_from(amount).ok());
+            return Arc::new(integers.collect::<Int64Array>());
+        }
+        let has_nulls = amounts.contains(&i128::MIN);
+        let nulls = has_nulls.then(|| amounts.iter().map(|amount| *amount != i128::MIN).collect());
+        let decimals = Decimal128Array::new(amounts.into(), nulls);
+        Arc::new(decimals.with_data_type(self.data_type.clone()))
     }
 
     /// Returns the distinct values with these codes.
     pub(crate) fn values(&self, codes: core::ops::Range<u32>) -> Result<ArrayRef> {
-        self.build(&|visit| self.reader.dictionary(codes.clone(), visit))
+        self.build_array(&|visit| self.reader.dictionary(codes.clone(), visit))
     }
 
-    fn build(&self, fill: Fill<'_>) -> Result<ArrayRef> {
+    fn build_array(&self, fill: Fill<'_>) -> Result<ArrayRef> {
         macro_rules! array {
             ($builder:expr, $variant:ident) => {{
                 let mut builder = $builder;
                 fill(&mut |value| match value {
-                    Value::$variant(it) => builder.append_value(it),
+                    Value::$variant(typed_value) => builder.append_value(typed_value),
                     _ => builder.append_null(),
                 })
                 .map_err(external)?;

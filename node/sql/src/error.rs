@@ -52,11 +52,11 @@ pub(crate) fn not_a_query() -> DataFusionError {
 
 /// Refuses a form of SQL, and names the one to use.
 pub(crate) fn unsupported(form: &str, instead: &str) -> DataFusionError {
-    external(replaced(form, instead))
+    external(suggest_other_form(form, instead))
 }
 
 /// Refuses a form and suggests another. A spaced slash in either becomes "or" in each language.
-fn replaced(form: &str, instead: &str) -> SqlError {
+fn suggest_other_form(form: &str, instead: &str) -> SqlError {
     let joined = |text: &str, word| shortened(&text.replace(" / ", word));
     SqlError::new(
         [
@@ -85,30 +85,33 @@ pub(crate) fn wrong_types(name: &str, types: &str) -> SqlError {
 }
 
 /// Explains the engine's messages that suggest unrelated functions or print its own structures.
-fn about_form(text: &str) -> Option<SqlError> {
-    if let Some((name, _)) =
-        text.strip_prefix("Invalid function '").and_then(|rest| rest.split_once('\''))
+fn explain_unsupported_form(message: &str) -> Option<SqlError> {
+    if let Some(after_quote) = message.strip_prefix("Invalid function '")
+        && let Some((name, _)) = after_quote.split_once('\'')
     {
-        let known = OTHER_FUNCTIONS
-            .iter()
-            .find(|(parts, _)| parts.split(' ').any(|part| name.contains(part)));
-        return Some(match known {
-            Some((_, instead)) => replaced(&format!("{name}()"), instead),
-            None => SqlError::new(
-                [
-                    &format!("Det finns ingen funktion {name:.60}()."), // typos: svenska
-                    &format!("there is no function {name:.60}()"),
-                ],
-                [
-                    "Kontrollera stavningen. De vanliga funktionerna heter som i PostgreSQL.",
-                    "check its spelling; the common functions have the names that PostgreSQL uses",
-                ],
-            ),
-        });
+        return Some(unknown_function(name));
     }
+    let (_, form, instead) =
+        OTHER_FORMS.iter().find(|(fragment, ..)| message.contains(fragment))?;
+    Some(suggest_other_form(form, instead))
+}
 
-    let (_, form, instead) = OTHER_FORMS.iter().find(|(message, ..)| text.contains(message))?;
-    Some(replaced(form, instead))
+fn unknown_function(name: &str) -> SqlError {
+    let is_in_name = |fragments: &str| fragments.split(' ').any(|fragment| name.contains(fragment));
+    if let Some((_, instead)) = OTHER_FUNCTIONS.iter().find(|(fragments, _)| is_in_name(fragments))
+    {
+        return suggest_other_form(&format!("{name}()"), instead);
+    }
+    SqlError::new(
+        [
+            &format!("Det finns ingen funktion {name:.60}()."), // typos: svenska
+            &format!("there is no function {name:.60}()"),
+        ],
+        [
+            "Kontrollera stavningen. De vanliga funktionerna heter som i PostgreSQL.",
+            "check its spelling; the common functions have the names that PostgreSQL uses",
+        ],
+    )
 }
 
 pub(crate) fn explain(error: &DataFusionError, tables: &[(String, TableFile)]) -> SqlError {
@@ -131,15 +134,22 @@ pub(crate) fn explain(error: &DataFusionError, tables: &[(String, TableFile)]) -
 
     // The parser puts the position at the end of its message. Other errors may have a span.
     let (text, location) = text.rsplit_once(" at Line: ").unwrap_or((&text, ""));
-    let stated = location
-        .split_once(", Column: ")
-        .and_then(|(line, column)| line.parse().ok().zip(column.parse().ok()));
-    let start = error.diagnostic().and_then(|diagnostic| diagnostic.span).map(|span| span.start);
-
-    let mut explained = about_form(text).unwrap_or_else(|| describe(root, text, tables));
-    explained.place =
-        stated.or_else(|| start?.line.try_into().ok().zip(start?.column.try_into().ok()));
+    let mut explained =
+        explain_unsupported_form(text).unwrap_or_else(|| describe(root, text, tables));
+    explained.place = parse_location(location).or_else(|| span_start(error));
     explained
+}
+
+/// Parses the end of `at Line: 1, Column: 8` into the line and the column.
+fn parse_location(location: &str) -> Option<(u32, u32)> {
+    let (line, column) = location.split_once(", Column: ")?;
+    Some((line.parse().ok()?, column.parse().ok()?))
+}
+
+/// Returns the line and the column at which an error's span starts.
+fn span_start(error: &DataFusionError) -> Option<(u32, u32)> {
+    let start = error.diagnostic()?.span?.start;
+    Some((start.line.try_into().ok()?, start.column.try_into().ok()?))
 }
 
 fn describe(error: &DataFusionError, text: &str, tables: &[(String, TableFile)]) -> SqlError {
@@ -147,7 +157,7 @@ fn describe(error: &DataFusionError, text: &str, tables: &[(String, TableFile)])
         && let SchemaError::FieldNotFound { field, valid_fields } = &**error
     {
         let name = field.flat_name();
-        let all = listed(valid_fields.iter().map(|field| &field.name));
+        let all = list_identifiers(valid_fields.iter().map(|field| &field.name));
         return SqlError::new(
             [&format!("Det finns ingen kolumn ”{name}”."), &format!("there is no column “{name}”")],
             [
@@ -157,12 +167,8 @@ fn describe(error: &DataFusionError, text: &str, tables: &[(String, TableFile)])
         );
     }
 
-    if let Some(rest) = text.strip_prefix("table ")
-        && let Some(rest) = rest.strip_suffix("' not found")
-        && let Some((_, qualified_name)) = rest.split_once('\'')
-    {
-        let name = qualified_name.trim_start_matches("datafusion.public.");
-        let all = listed(tables.iter().map(|(name, _)| name));
+    if let Some(name) = missing_table_name(text) {
+        let all = list_identifiers(tables.iter().map(|(name, _)| name));
         return SqlError::new(
             [&format!("Det finns ingen tabell ”{name}”."), &format!("there is no table “{name}”")],
             [
@@ -172,11 +178,7 @@ fn describe(error: &DataFusionError, text: &str, tables: &[(String, TableFile)])
         );
     }
 
-    if let Some((_, call)) =
-        text.split_once("No function matches the given name and argument types '")
-        && let Some((name, types)) =
-            call.split(")'").next().and_then(|signature| signature.split_once('('))
-    {
+    if let Some((name, types)) = mismatched_call(text) {
         return wrong_types(name, types);
     }
 
@@ -197,7 +199,21 @@ fn describe(error: &DataFusionError, text: &str, tables: &[(String, TableFile)])
     )
 }
 
-fn listed<'a>(names: impl Iterator<Item = &'a String>) -> String {
+/// Returns the name in the message `table 'NAME' not found`.
+fn missing_table_name(message: &str) -> Option<&str> {
+    let quoted = message.strip_prefix("table ")?.strip_suffix("' not found")?;
+    let (_, qualified_name) = quoted.split_once('\'')?;
+    Some(qualified_name.trim_start_matches("datafusion.public."))
+}
+
+/// Returns the function's name and the types in a message about a call that fits no signature.
+fn mismatched_call(message: &str) -> Option<(&str, &str)> {
+    let (_, call) =
+        message.split_once("No function matches the given name and argument types '")?;
+    call.split(")'").next()?.split_once('(')
+}
+
+fn list_identifiers<'a>(names: impl Iterator<Item = &'a String>) -> String {
     let names: Vec<String> = names.map(|name| identifier(name)).collect();
     if names.is_empty() { "–".to_owned() } else { shortened(&names.join(", ")) }
 }

@@ -20,7 +20,7 @@ use crate::usage::function;
 
 pub(crate) async fn resolve(plan: LogicalPlan, state: &SessionState) -> Result<LogicalPlan> {
     let mut values = HashMap::new();
-    for subquery in subqueries(&plan)? {
+    for subquery in period_subqueries(&plan)? {
         if let Some(batch) = run(Arc::clone(&subquery.subquery).into(), state).await?.pop() {
             let value = ScalarValue::try_from_array(batch.column(0), 0)?;
             values.insert(Expr::ScalarSubquery(subquery), lit(value));
@@ -49,43 +49,44 @@ pub(crate) async fn resolve(plan: LogicalPlan, state: &SessionState) -> Result<L
     )
 }
 
-fn subqueries(plan: &LogicalPlan) -> Result<Vec<Subquery>> {
-    let mut found = Vec::new();
+fn period_subqueries(plan: &LogicalPlan) -> Result<Vec<Subquery>> {
+    let mut subqueries = Vec::new();
     plan.apply(|step| {
         let LogicalPlan::Filter(filter) = step else { return Ok(TreeNodeRecursion::Continue) };
         filter.predicate.apply(|part| {
             if let Expr::ScalarSubquery(inner) = part
                 && finds_period(inner)?
             {
-                found.push(inner.clone());
+                subqueries.push(inner.clone());
             }
             Ok(TreeNodeRecursion::Continue)
         })
     })?;
-    Ok(found)
+    Ok(subqueries)
 }
 
 /// Returns whether a subquery is just the minimum or maximum of a column of periods.
-fn finds_period(inner: &Subquery) -> Result<bool> {
+fn finds_period(subquery: &Subquery) -> Result<bool> {
+    let has_other_step = subquery.subquery.exists(|step| Ok(!is_step_of_period_lookup(step)?))?;
+    let is_uncorrelated = subquery.outer_ref_columns.is_empty();
+    Ok(!has_other_step && is_uncorrelated && subquery.subquery.max_rows() == Some(1))
+}
+
+/// Returns whether a step only reads columns of periods, takes their extremes, or renames.
+fn is_step_of_period_lookup(step: &LogicalPlan) -> Result<bool> {
     let is_extreme = |call: &Expr| {
         matches!(function(&call.clone().unalias()), Some(Function::Min | Function::Max))
     };
-    let has_other_step = inner.subquery.exists(|step| {
-        Ok(!match step {
-            LogicalPlan::Projection(_) | LogicalPlan::SubqueryAlias(_) => true,
-            LogicalPlan::Aggregate(step) => {
-                step.group_expr.is_empty() && step.aggr_expr.iter().all(is_extreme)
-            }
-            LogicalPlan::TableScan(scan) => {
-                let table = StoredTable::of_scan(scan)?;
-                let mut columns = scan.projected_schema.fields().iter();
-                columns.all(|column| table.field(column.name()).is_some_and(Field::is_time))
-            }
-            _ => false,
-        })
-    })?;
-
-    Ok(!has_other_step
-        && inner.outer_ref_columns.is_empty()
-        && inner.subquery.max_rows() == Some(1))
+    Ok(match step {
+        LogicalPlan::Projection(_) | LogicalPlan::SubqueryAlias(_) => true,
+        LogicalPlan::Aggregate(step) => {
+            step.group_expr.is_empty() && step.aggr_expr.iter().all(is_extreme)
+        }
+        LogicalPlan::TableScan(scan) => {
+            let table = StoredTable::of_scan(scan)?;
+            let mut columns = scan.projected_schema.fields().iter();
+            columns.all(|column| table.field(column.name()).is_some_and(Field::is_time))
+        }
+        _ => false,
+    })
 }

@@ -58,13 +58,14 @@ fn block_on<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
 }
 
 async fn execute(sql: &str, tables: &[(String, TableFile)]) -> Result<(Table, Report, JoinChecks)> {
-    let (names, by_case) = Names::readings(tables);
+    let (names, case_sensitive_names) = Names::readings(tables);
     // If planning fails, it is tried again with names told apart by letter case. If that fails too,
     // the first error is reported.
-    let Planned { state, plan, mut headings } = match (plan(sql, tables, &names).await, by_case) {
-        (Err(error), Some(names)) => plan(sql, tables, &names).await.or(Err(error))?,
-        (planned, _) => planned?,
-    };
+    let Planned { state, plan, mut headings } =
+        match (plan(sql, tables, &names).await, case_sensitive_names) {
+            (Err(error), Some(names)) => plan(sql, tables, &names).await.or(Err(error))?,
+            (planned, _) => planned?,
+        };
 
     let plan = latest_period::resolve(plan, &state).await?;
     let usage = usage::examine(&plan, &state)?;
@@ -139,7 +140,8 @@ async fn collect(
             other if other.is_numeric() => Kind::Number,
             _ => Kind::Text,
         };
-        (names.get(index).and_then(Option::as_ref).unwrap_or(field.name()).clone(), kind)
+        let heading = names.get(index).and_then(Option::as_ref).unwrap_or(field.name());
+        (heading.clone(), kind)
     });
 
     let mut result = ResultBuilder::new(columns.collect());
@@ -151,13 +153,8 @@ async fn collect(
             for row in 0..column.len() {
                 text.clear();
                 formatter.value(row).write(&mut text)?;
-                // An exponent without a sign would be read as a code, such as 1E5.
-                if column.data_type().is_floating() && !text.contains("e-") && !text.contains("e+")
-                {
-                    if text == "-0.0" {
-                        text.remove(0);
-                    }
-                    text = text.strip_suffix(".0").unwrap_or(&text).replace('e', "e+");
+                if column.data_type().is_floating() {
+                    tidy_float(&mut text);
                 }
                 result.add(index, &text).map_err(external)?;
             }
@@ -165,4 +162,17 @@ async fn collect(
     }
 
     Ok(result.finish())
+}
+
+/// Rewrites the engine's text for a floating-point number, so that it is read back as that number.
+fn tidy_float(text: &mut String) {
+    let has_signed_exponent = text.contains("e-") || text.contains("e+");
+    if has_signed_exponent {
+        return;
+    }
+    if text == "-0.0" {
+        text.remove(0);
+    }
+    // An exponent without a sign would be read as a code, such as 1E5.
+    *text = text.strip_suffix(".0").unwrap_or(text).replace('e', "e+");
 }

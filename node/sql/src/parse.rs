@@ -35,6 +35,7 @@ impl Names {
         let mut scopes: Vec<Vec<String>> = tables.iter().map(|(_, table)| columns(table)).collect();
         scopes.push(tables.iter().map(|(name, _)| name.clone()).collect());
 
+        // A name has the spelling of its first occurrence, unless two in one scope differ only in case.
         let mut names = Self::default();
         for scope in &scopes {
             let mut seen = HashMap::new();
@@ -46,10 +47,11 @@ impl Names {
             }
         }
 
+        // If any name has several spellings, a second reading keeps them all apart.
         let exact: HashSet<String> = scopes.into_iter().flatten().collect();
-        let by_case =
-            (exact.len() > names.spellings.len()).then(|| Self { exact, ..names.clone() });
-        (names, by_case)
+        let has_several_spellings = exact.len() > names.spellings.len();
+        let case_sensitive = has_several_spellings.then(|| Self { exact, ..names.clone() });
+        (names, case_sensitive)
     }
 
     pub(crate) fn spelling(&self, name: &str) -> String {
@@ -96,23 +98,33 @@ pub(crate) fn query(sql: &str, names: &Names) -> Result<Box<Query>> {
 
 /// Returns the heading of each of a result's `count` columns, if it has an alias or is computed.
 pub(crate) fn headings(body: &SetExpr, count: usize) -> Vec<Option<String>> {
-    let heading = |item: &SelectItem| match item {
-        SelectItem::ExprWithAlias { alias, .. } => Some(Some(alias.value.clone())),
-        SelectItem::UnnamedExpr(Expr::Identifier(_) | Expr::CompoundIdentifier(_)) => Some(None),
-        SelectItem::UnnamedExpr(computed) => Some(Some(computed.to_string())),
-        _ => None,
+    let is_single_column = |item: &&SelectItem| {
+        matches!(item, SelectItem::ExprWithAlias { .. } | SelectItem::UnnamedExpr(_))
     };
     match body {
         SetExpr::Select(select) => {
-            // A wildcard stands for an unknown number of columns.
-            let last: Vec<_> = select.projection.iter().rev().map_while(heading).collect();
-            let mut all: Vec<_> = select.projection.iter().map_while(heading).collect();
-            all.resize(count.saturating_sub(last.len()), None);
-            all.extend(last.into_iter().rev());
-            all
+            // A wildcard stands for an unknown number of columns, so only those before the first
+            // wildcard and after the last have known positions.
+            let items = || select.projection.iter();
+            let trailing: Vec<_> =
+                items().rev().take_while(is_single_column).map(heading).collect();
+            let mut headings: Vec<_> = items().take_while(is_single_column).map(heading).collect();
+            headings.resize(count.saturating_sub(trailing.len()), None);
+            headings.extend(trailing.into_iter().rev());
+            headings
         }
         SetExpr::SetOperation { left, .. } => headings(left, count),
         SetExpr::Query(query) => headings(&query.body, count),
         _ => vec![None; count],
+    }
+}
+
+/// Returns a column's alias, or else its expression if it is computed.
+fn heading(item: &SelectItem) -> Option<String> {
+    match item {
+        SelectItem::ExprWithAlias { alias, .. } => Some(alias.value.clone()),
+        SelectItem::UnnamedExpr(Expr::Identifier(_) | Expr::CompoundIdentifier(_)) => None,
+        SelectItem::UnnamedExpr(computed) => Some(computed.to_string()),
+        _ => None,
     }
 }

@@ -82,7 +82,7 @@ impl StoredTable {
         let used = filter.column_refs();
         self.columns
             .iter()
-            .filter(|column| used.iter().any(|one| one.name == column.name))
+            .filter(|column| used.iter().any(|reference| reference.name == column.name))
             .cloned()
             .collect()
     }
@@ -95,17 +95,14 @@ impl StoredTable {
             return Ok(Arc::clone(rows));
         }
 
+        // The filters that are tested on a column's distinct values are grouped by that column. The
+        // others must read rows; their key is `None`, so they come last in reverse order.
         let mut by_columns = BTreeMap::<_, Vec<Expr>>::new();
         for filter in &filters {
             let columns = self.columns_of(filter);
-            let names: Vec<String> = columns.iter().map(|column| column.name.clone()).collect();
-            by_columns
-                .entry(tested_by_value(&columns).map(|_| names))
-                .or_default()
-                .push(filter.clone());
+            let tested_column = tested_by_value(&columns).map(|column| column.name.clone());
+            by_columns.entry(tested_column).or_default().push(filter.clone());
         }
-
-        // The filters that must read rows come last.
         let mut rows = self.table.numbered_rows(core::iter::once(0..u32::MAX));
         for filter in by_columns.into_values().rev().filter_map(conjunction) {
             rows = self.keep(state, &filter, rows)?;
@@ -121,10 +118,10 @@ impl StoredTable {
         mut rows: RowSet,
     ) -> Result<RowSet> {
         let columns = self.columns_of(filter);
-        let test = Predicate::new(state, filter, &columns)?;
+        let predicate = Predicate::new(state, filter, &columns)?;
         // A cast may fail on a value that only other rows have. Testing the rows then decides.
         if let Some(column) = tested_by_value(&columns)
-            && let Ok(codes) = test.codes(column)
+            && let Ok(codes) = predicate.codes(column)
         {
             column.reader.keep(&mut rows, &codes).map_err(external)?;
             return Ok(rows);
@@ -134,7 +131,7 @@ impl StoredTable {
         let mut batch = rows_from(&rows, 0, BATCH as usize);
         while let Some(last) = batch.last() {
             let arrays = columns.iter().map(|column| column.read(&batch)).collect::<Result<_>>()?;
-            test.passes(arrays)?.set_indices().for_each(|index| kept.insert(batch[index]));
+            predicate.passes(arrays)?.set_indices().for_each(|index| kept.insert(batch[index]));
             batch = rows_from(&rows, last + 1, BATCH as usize);
         }
         Ok(kept)
@@ -144,8 +141,12 @@ impl StoredTable {
 /// Returns the only column of a filter, if it is best tested on its distinct values.
 fn tested_by_value(columns: &[Arc<StoredColumn>]) -> Option<&StoredColumn> {
     let [column] = columns else { return None };
+    let has_stored_amounts = column.data_type.is_numeric() && {
+        let (_, _, is_in_row_order) = column.reader.dictionary_size();
+        is_in_row_order
+    };
     // Stored amounts are quicker to compare than distinct values are to parse.
-    (!(column.data_type.is_numeric() && column.reader.dictionary_size().2)).then_some(column)
+    (!has_stored_amounts).then_some(column)
 }
 
 /// A filter that is ready to test arrays of its columns.
@@ -187,7 +188,8 @@ impl Predicate {
 }
 
 fn schema(columns: &[Arc<StoredColumn>]) -> SchemaRef {
-    let fields = columns.iter().map(|it| Field::new(&it.name, it.data_type.clone(), true));
+    let fields =
+        columns.iter().map(|column| Field::new(&column.name, column.data_type.clone(), true));
     Arc::new(Schema::new(fields.collect::<Vec<_>>()))
 }
 
@@ -206,13 +208,13 @@ impl TableProvider for StoredTable {
         filters: &[&Expr],
     ) -> Result<Vec<TableProviderFilterPushDown>> {
         use TableProviderFilterPushDown::{Exact, Unsupported};
-        let is_nested = |part: &Expr| {
+        let is_subquery = |part: &Expr| {
             Ok(matches!(part, Expr::ScalarSubquery(_) | Expr::InSubquery(_) | Expr::Exists(_)))
         };
         let support = |filter: &&Expr| {
             let uses_only_this_table = filter.any_column_refs()
                 && !filter.contains_outer()
-                && !filter.exists(is_nested)?;
+                && !filter.exists(is_subquery)?;
             Ok(if uses_only_this_table && !filter.is_volatile() { Exact } else { Unsupported })
         };
         filters.iter().map(support).collect()
@@ -290,8 +292,10 @@ impl DataSource for Scan {
     fn partition_statistics(&self, _: Option<usize>) -> Result<Arc<Statistics>> {
         let mut statistics =
             Statistics::new_unknown(&self.schema).with_num_rows(Precision::Exact(self.count));
-        for (facts, column) in statistics.column_statistics.iter_mut().zip(&self.columns) {
-            facts.distinct_count =
+        for (column_statistics, column) in
+            statistics.column_statistics.iter_mut().zip(&self.columns)
+        {
+            column_statistics.distinct_count =
                 Precision::Inexact(self.count.min(column.reader.dictionary_size().0 as usize));
         }
         Ok(statistics.into())

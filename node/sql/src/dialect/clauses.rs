@@ -15,14 +15,14 @@ use crate::error::unsupported;
 
 type Flow = ControlFlow<DataFusionError>;
 
-fn flow(result: Result<()>) -> Flow {
+fn break_on_error(result: Result<()>) -> Flow {
     result.map_or_else(Flow::Break, Flow::Continue)
 }
 
 #[derive(Default)]
 struct Rewriter {
     /// The names that the query uses as columns.
-    used: HashSet<String>,
+    used_names: HashSet<String>,
     /// The number of queries around the current place.
     depth: usize,
 }
@@ -30,7 +30,7 @@ struct Rewriter {
 pub(crate) fn rewrite(query: &mut Query) -> Result<()> {
     let mut rewriter = Rewriter::default();
     _ = ast::visit_expressions(query, |expression| {
-        rewriter.used.extend(column_name(expression).map(str::to_owned));
+        rewriter.used_names.extend(column_name(expression).map(str::to_owned));
         ControlFlow::<()>::Continue(())
     });
     query.visit(&mut rewriter).break_value().map_or(Ok(()), Err)
@@ -40,6 +40,15 @@ fn column_name(expression: &Expr) -> Option<&str> {
     match expression {
         Expr::Identifier(name) => Some(&name.value),
         Expr::CompoundIdentifier(names) => Some(&names.last()?.value),
+        _ => None,
+    }
+}
+
+/// Returns a result column's alias, or its name if it is a plain column.
+fn explicit_name(item: &SelectItem) -> Option<String> {
+    match item {
+        SelectItem::UnnamedExpr(expression) => column_name(expression).map(str::to_owned),
+        SelectItem::ExprWithAlias { alias, .. } => Some(alias.value.clone()),
         _ => None,
     }
 }
@@ -59,34 +68,33 @@ impl Rewriter {
         let has_wildcard = items.iter().any(|item| {
             matches!(item, SelectItem::Wildcard(_) | SelectItem::QualifiedWildcard(..))
         });
-        let named = items.iter().filter_map(|item| match item {
-            SelectItem::UnnamedExpr(expression) => column_name(expression).map(str::to_owned),
-            SelectItem::ExprWithAlias { alias, .. } => Some(alias.value.clone()),
-            _ => None,
-        });
-        let mut taken: HashSet<String> = named.collect();
+        let is_outermost = self.depth == 1;
+        let mut taken_names: HashSet<String> = items.iter().filter_map(explicit_name).collect();
 
-        let mut seen = HashSet::new();
+        let mut seen_expressions = HashSet::new();
         for (index, item) in items.iter_mut().enumerate() {
             let SelectItem::UnnamedExpr(expression) = item else { continue };
-            let is_repeated = !seen.insert(expression.to_string());
+            let is_repeated = !seen_expressions.insert(expression.to_string());
             let is_cast = matches!(expression, Expr::Cast { .. });
             let is_window = matches!(expression, Expr::Function(call) if call.over.is_some());
-            let may_clash = has_wildcard && !is_window || is_cast && self.depth == 1;
+            let may_clash = (has_wildcard && !is_window) || (is_cast && is_outermost);
 
-            let name = match implicit_name(expression) {
-                Some(name)
-                    if !may_clash && self.used.contains(&name) && taken.insert(name.clone()) =>
-                {
-                    name
-                }
-                // The engine names a cast after its operand.
-                name if is_repeated || is_cast => {
-                    format!("{}_{}", name.as_deref().unwrap_or("column"), index + 1)
-                }
-                _ => continue,
+            let implicit = implicit_name(expression);
+            // The query refers to the column by the name that PostgreSQL would give it.
+            let alias = if let Some(name) = &implicit
+                && !may_clash
+                && self.used_names.contains(name)
+                && taken_names.insert(name.clone())
+            {
+                name.clone()
+            } else if is_repeated || is_cast {
+                // The engine needs unique names, and would name a cast after its operand.
+                format!("{}_{}", implicit.as_deref().unwrap_or("column"), index + 1)
+            } else {
+                continue;
             };
-            *item = SelectItem::ExprWithAlias { expr: expression.clone(), alias: Ident::new(name) };
+            *item =
+                SelectItem::ExprWithAlias { expr: expression.clone(), alias: Ident::new(alias) };
         }
     }
 }
@@ -94,44 +102,55 @@ impl Rewriter {
 /// Returns whether a query uses the merged key of a right or full join. The engine takes it from
 /// one side, where it is `NULL` in the rows that only the other side has.
 fn merges_outer_keys(select: &Select) -> bool {
-    let is_used = |key: &ast::ObjectName| {
-        let key = key.0.last().and_then(ast::ObjectNamePart::as_ident).map(|key| &key.value);
-        let find = |expression: &Expr| match expression {
-            Expr::Identifier(name) if Some(&name.value) == key => ControlFlow::Break(()),
-            _ => ControlFlow::Continue(()),
+    let mut joins = select.from.iter().flat_map(|from| &from.joins);
+    joins.any(|join| {
+        let (JoinOperator::FullOuter(constraint)
+        | JoinOperator::Right(constraint)
+        | JoinOperator::RightOuter(constraint)) = &join.join_operator
+        else {
+            return false;
         };
-        select.projection.iter().any(|item| matches!(item, SelectItem::Wildcard(_)))
-            || ast::visit_expressions(&select.projection, find).is_break()
-            || ast::visit_expressions(&select.selection, find).is_break()
-            || select.from.iter().any(|from| from.joins.len() > 1)
+        match constraint {
+            JoinConstraint::Using(keys) => keys.iter().any(|key| may_use_merged_key(select, key)),
+            other => *other == JoinConstraint::Natural,
+        }
+    })
+}
+
+/// Returns whether a query may read a key of `USING` without naming its table.
+fn may_use_merged_key(select: &Select, key: &ast::ObjectName) -> bool {
+    let key_name = key.0.last().and_then(ast::ObjectNamePart::as_ident).map(|key| &key.value);
+    let stop_at_key = |expression: &Expr| match expression {
+        Expr::Identifier(name) if Some(&name.value) == key_name => ControlFlow::Break(()),
+        _ => ControlFlow::Continue(()),
     };
 
-    select.from.iter().flat_map(|from| &from.joins).any(|join| match &join.join_operator {
-        JoinOperator::FullOuter(on) | JoinOperator::Right(on) | JoinOperator::RightOuter(on) => {
-            match on {
-                JoinConstraint::Using(keys) => keys.iter().any(is_used),
-                _ => *on == JoinConstraint::Natural,
-            }
-        }
-        _ => false,
-    })
+    let selects_all = select.projection.iter().any(|item| matches!(item, SelectItem::Wildcard(_)));
+    let selects_key = ast::visit_expressions(&select.projection, stop_at_key).is_break();
+    let filters_by_key = ast::visit_expressions(&select.selection, stop_at_key).is_break();
+    let has_several_joins = select.from.iter().any(|from| from.joins.len() > 1);
+    selects_all || selects_key || filters_by_key || has_several_joins
 }
 
 /// Names the computed columns that `ORDER BY` refers to by position. In a query with groups, the engine
 /// finds such a column only if it has a name or is a plain aggregate.
 fn name_sorted_columns(query: &mut Query) {
-    let (Some(OrderBy { kind: OrderByKind::Expressions(keys), .. }), SetExpr::Select(select)) =
-        (&query.order_by, &mut *query.body)
-    else {
+    let Some(OrderBy { kind: OrderByKind::Expressions(keys), .. }) = &query.order_by else {
         return;
     };
-    for position in keys.iter().filter_map(|key| key.expr.to_string().parse::<usize>().ok()) {
+    let SetExpr::Select(select) = &mut *query.body else { return };
+
+    // In `ORDER BY 2`, positions start at 1.
+    let positions = keys.iter().filter_map(|key| key.expr.to_string().parse::<usize>().ok());
+    for position in positions {
         let item = position.checked_sub(1).and_then(|index| select.projection.get_mut(index));
-        if let Some(item) = item
-            && let SelectItem::UnnamedExpr(expression) = item
-            && column_name(expression).is_none()
-            && !is_plain_aggregate(expression)
-        {
+        let Some(item) = item else { continue };
+        let SelectItem::UnnamedExpr(expression) = item else { continue };
+
+        // In a query with groups, the engine finds any other column only by its name.
+        let is_found_by_position =
+            column_name(expression).is_some() || is_plain_aggregate(expression);
+        if !is_found_by_position {
             let name = implicit_name(expression).unwrap_or_else(|| "column".to_owned());
             let alias = Ident::new(format!("{name}_{position}"));
             *item = SelectItem::ExprWithAlias { expr: expression.clone(), alias };
@@ -155,7 +174,7 @@ fn limit_by_fetch(query: &mut Query) -> Result<()> {
     });
     match clause {
         LimitClause::LimitOffset { limit: limit @ None, .. } if !with_ties && !percent => {
-            *limit = Some(quantity.unwrap_or_else(|| expressions::number(1)));
+            *limit = Some(quantity.unwrap_or_else(|| expressions::number_literal(1)));
             Ok(())
         }
         _ => Err(unsupported(
@@ -170,7 +189,7 @@ impl VisitorMut for Rewriter {
 
     fn pre_visit_query(&mut self, query: &mut Query) -> Flow {
         self.depth += 1;
-        flow(limit_by_fetch(query))
+        break_on_error(limit_by_fetch(query))
     }
 
     fn post_visit_query(&mut self, query: &mut Query) -> Flow {
@@ -220,14 +239,14 @@ impl VisitorMut for Rewriter {
     }
 
     fn pre_visit_order_by_expr(&mut self, key: &mut OrderByExpr) -> Flow {
-        flow(expressions::collate_key(&mut key.expr).map(drop))
+        break_on_error(expressions::replace_with_sort_key(&mut key.expr).map(drop))
     }
 
     fn pre_visit_expr(&mut self, expression: &mut Expr) -> Flow {
-        flow(expressions::before_parts(expression))
+        break_on_error(expressions::rewrite_before_operands(expression))
     }
 
     fn post_visit_expr(&mut self, expression: &mut Expr) -> Flow {
-        flow(expressions::after_parts(expression))
+        break_on_error(expressions::rewrite_after_operands(expression))
     }
 }

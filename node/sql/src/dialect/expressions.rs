@@ -13,15 +13,15 @@ use crate::error::unsupported;
 const DATE_PARTS: [&str; 8] =
     ["year", "quarter", "month", "week", "day", "hour", "minute", "second"];
 
-pub(super) fn number(value: u64) -> Expr {
+pub(super) fn number_literal(value: u64) -> Expr {
     Expr::value(Value::Number(value.to_string(), false))
 }
 
-fn text(value: &str) -> Expr {
+fn text_literal(value: &str) -> Expr {
     Expr::value(Value::SingleQuotedString(value.to_owned()))
 }
 
-fn take(expression: &mut Expr) -> Expr {
+fn take_expression(expression: &mut Expr) -> Expr {
     core::mem::replace(expression, Expr::value(Value::Null))
 }
 
@@ -48,8 +48,8 @@ fn call(name: &str, arguments: impl IntoIterator<Item = Expr>) -> Expr {
 }
 
 /// Makes an expression the first argument of a call.
-fn wrap<const N: usize>(expression: &mut Expr, name: &str, more: [Expr; N]) {
-    *expression = call(name, [take(expression)].into_iter().chain(more));
+fn wrap_in_call<const N: usize>(expression: &mut Expr, name: &str, more: [Expr; N]) {
+    *expression = call(name, [take_expression(expression)].into_iter().chain(more));
 }
 
 fn arguments(function: &mut Function) -> impl Iterator<Item = &mut Expr> {
@@ -77,21 +77,25 @@ fn take_collation(expression: &mut Expr) -> Result<Option<Expr>> {
         return Ok(None);
     };
     let name = collation.to_string().replace('"', "").to_lowercase();
-    *expression = take(expr);
-    match name.split(['-', '_', '.']).next() {
-        Some("sv" | "swedish") => Ok(Some(Expr::value(Value::Boolean(name.contains("-kn"))))),
+    *expression = take_expression(expr);
+
+    // ICU's keyword `kn` sorts numbers by their value, as in `sv-u-kn`.
+    let is_natural = name.contains("-kn");
+    let language = name.split(['-', '_', '.']).next();
+    match language {
+        Some("sv" | "swedish") => Ok(Some(Expr::value(Value::Boolean(is_natural)))),
         Some("c" | "posix" | "ucs" | "default") => Ok(None),
         _ => Err(unsupported(&format!("COLLATE {name:.40}"), "COLLATE \"sv\"")),
     }
 }
 
 /// Replaces a collated text with its sort key, and returns whether it was one.
-pub(super) fn collate_key(expression: &mut Expr) -> Result<bool> {
+pub(super) fn replace_with_sort_key(expression: &mut Expr) -> Result<bool> {
     let Some(is_natural) = take_collation(expression)? else { return Ok(false) };
     if matches!(expression, Expr::Value(_)) {
         return Err(unsupported("ORDER BY 1 COLLATE", "ORDER BY kommun COLLATE \"sv\""));
     }
-    wrap(expression, "sort_key", [is_natural]);
+    wrap_in_call(expression, "sort_key", [is_natural]);
     Ok(true)
 }
 
@@ -101,14 +105,15 @@ fn collate_operands<const N: usize>(mut operands: [&mut Expr; N]) -> Result<()> 
     for operand in &mut operands {
         collation = take_collation(operand)?.or(collation);
     }
-    for (operand, is_natural) in operands.into_iter().zip(collation.iter().cycle()) {
-        wrap(operand, "collation_key", [is_natural.clone()]);
+    let Some(is_natural) = collation else { return Ok(()) };
+    for operand in operands {
+        wrap_in_call(operand, "collation_key", [is_natural.clone()]);
     }
     Ok(())
 }
 
 /// Rewrites the forms that depend on how their parts are written.
-pub(super) fn before_parts(expression: &mut Expr) -> Result<()> {
+pub(super) fn rewrite_before_operands(expression: &mut Expr) -> Result<()> {
     use BinaryOperator::{Gt, GtEq, Lt, LtEq, PGExp};
     match expression {
         Expr::BinaryOp { left, op: Gt | GtEq | Lt | LtEq, right } => {
@@ -119,11 +124,12 @@ pub(super) fn before_parts(expression: &mut Expr) -> Result<()> {
             if ["min", "max"].contains(&&*function.name.to_string().to_lowercase()) =>
         {
             let is_collated = match arguments(function).next() {
-                Some(argument) => collate_key(argument)?,
+                Some(argument) => replace_with_sort_key(argument)?,
                 None => false,
             };
+            // The extreme sort key is turned back into its text.
             if is_collated {
-                wrap(expression, "sorted_text", []);
+                wrap_in_call(expression, "sorted_text", []);
             }
         }
         // PostgreSQL makes this 4, and mathematics makes it -4.
@@ -141,7 +147,7 @@ pub(super) fn before_parts(expression: &mut Expr) -> Result<()> {
 }
 
 /// Rewrites an expression whose parts are rewritten.
-pub(super) fn after_parts(expression: &mut Expr) -> Result<()> {
+pub(super) fn rewrite_after_operands(expression: &mut Expr) -> Result<()> {
     use BinaryOperator::{PGRegexIMatch, PGRegexMatch, PGRegexNotIMatch, PGRegexNotMatch};
     const WHOLE: CeilFloorKind = CeilFloorKind::DateTimeField(DateTimeField::NoDateTime);
     match expression {
@@ -151,17 +157,17 @@ pub(super) fn after_parts(expression: &mut Expr) -> Result<()> {
             return Err(unsupported("x ^ y", "power(x, y)"));
         }
         Expr::BinaryOp { left, op: BinaryOperator::PGExp, right } => {
-            *expression = call("power", [take(left), take(right)]);
+            *expression = call("power", [take_expression(left), take_expression(right)]);
         }
         Expr::BinaryOp { left, op: BinaryOperator::StringConcat, right } => {
-            wrap(left, "as_text", []);
-            wrap(right, "as_text", []);
+            wrap_in_call(left, "as_text", []);
+            wrap_in_call(right, "as_text", []);
         }
         Expr::BinaryOp {
             op: PGRegexMatch | PGRegexIMatch | PGRegexNotMatch | PGRegexNotIMatch,
             right,
             ..
-        } => widen_classes(right),
+        } => widen_regex_classes(right),
         Expr::BinaryOp { left, op, right } => {
             if let Expr::Tuple(left) = &**left
                 && let Expr::Tuple(right) = &**right
@@ -171,26 +177,32 @@ pub(super) fn after_parts(expression: &mut Expr) -> Result<()> {
             }
         }
         Expr::UnaryOp { op: UnaryOperator::PGSquareRoot, expr } => {
-            *expression = call("sqrt", [take(expr)]);
+            *expression = call("sqrt", [take_expression(expr)]);
         }
         Expr::UnaryOp { op: UnaryOperator::PGCubeRoot, expr } => {
-            *expression = call("cbrt", [take(expr)]);
+            *expression = call("cbrt", [take_expression(expr)]);
         }
-        Expr::UnaryOp { op: UnaryOperator::PGAbs, expr } => *expression = call("abs", [take(expr)]),
-        Expr::Like { expr, .. } | Expr::ILike { expr, .. } => wrap(expr, "as_text", []),
+        Expr::UnaryOp { op: UnaryOperator::PGAbs, expr } => {
+            *expression = call("abs", [take_expression(expr)]);
+        }
+        Expr::Like { expr, .. } | Expr::ILike { expr, .. } => wrap_in_call(expr, "as_text", []),
         Expr::Extract { field, expr, .. } => {
-            *expression =
-                call("date_part", [text(field.to_string().trim_matches('\'')), take(expr)]);
-        }
-        Expr::Substring { expr, substring_from, substring_for, .. } => {
-            let from = substring_from.take().map_or_else(|| number(1), |from| *from);
             *expression = call(
-                "substr",
-                [take(expr), from].into_iter().chain(substring_for.take().map(|length| *length)),
+                "date_part",
+                [text_literal(field.to_string().trim_matches('\'')), take_expression(expr)],
             );
         }
-        Expr::Floor { expr, field: WHOLE } => *expression = call("floor", [take(expr)]),
-        Expr::Ceil { expr, field: WHOLE } => *expression = call("ceil", [take(expr)]),
+        Expr::Substring { expr, substring_from, substring_for, .. } => {
+            let from = substring_from.take().map_or_else(|| number_literal(1), |from| *from);
+            *expression = call(
+                "substr",
+                [take_expression(expr), from]
+                    .into_iter()
+                    .chain(substring_for.take().map(|length| *length)),
+            );
+        }
+        Expr::Floor { expr, field: WHOLE } => *expression = call("floor", [take_expression(expr)]),
+        Expr::Ceil { expr, field: WHOLE } => *expression = call("ceil", [take_expression(expr)]),
         Expr::Array(_) => {
             return Err(unsupported("ARRAY[…]", "IN (1, 2) / (VALUES (1), (2)) AS t(n)"));
         }
@@ -200,7 +212,7 @@ pub(super) fn after_parts(expression: &mut Expr) -> Result<()> {
 }
 
 /// Makes the classes in a regular expression include å, ä and ö. The engine's have only ASCII.
-fn widen_classes(pattern: &mut Expr) {
+fn widen_regex_classes(pattern: &mut Expr) {
     if let Expr::Value(literal) = pattern
         && let Value::SingleQuotedString(text) = &mut literal.value
     {
@@ -223,17 +235,18 @@ fn compare_rows(left: &[Expr], operator: &BinaryOperator, right: &[Expr]) -> Opt
 
     let (left_first, left_rest) = left.split_first()?;
     let (right_first, right_rest) = right.split_first()?;
-    let first = |operator| binary(left_first.clone(), operator, right_first.clone());
+    let compare_first = |operator| binary(left_first.clone(), operator, right_first.clone());
     if left_rest.is_empty() && right_rest.is_empty() {
-        return Some(first(operator.clone()));
+        return Some(compare_first(operator.clone()));
     }
 
-    let rest = compare_rows(left_rest, operator, right_rest)?;
+    // `(a, b) < (x, y)` becomes `a < x OR (a = x AND b < y)`.
+    let compare_rest = compare_rows(left_rest, operator, right_rest)?;
     Some(match operator {
-        Eq => binary(first(Eq), And, rest),
-        NotEq => binary(first(NotEq), Or, rest),
-        Gt | GtEq => binary(first(Gt), Or, binary(first(Eq), And, rest)),
-        Lt | LtEq => binary(first(Lt), Or, binary(first(Eq), And, rest)),
+        Eq => binary(compare_first(Eq), And, compare_rest),
+        NotEq => binary(compare_first(NotEq), Or, compare_rest),
+        Gt | GtEq => binary(compare_first(Gt), Or, binary(compare_first(Eq), And, compare_rest)),
+        Lt | LtEq => binary(compare_first(Lt), Or, binary(compare_first(Eq), And, compare_rest)),
         _ => return None,
     })
 }
@@ -254,40 +267,43 @@ fn rewrite_cast(expression: &mut Expr) {
             if let Expr::BinaryOp { left, op: BinaryOperator::Divide, right } =
                 without_parentheses(expr)
             {
-                **expr = call("whole_quotient", [take(left), take(right)]);
-            } else if !matches!(&**expr, Expr::Value(literal) if literal.to_string().parse::<i64>().is_ok())
-            {
-                wrap(expr, "as_integer", []);
+                **expr = call("whole_quotient", [take_expression(left), take_expression(right)]);
+            } else if !is_integer_literal(expr) {
+                wrap_in_call(expr, "as_integer", []);
             }
         }
         Type::Float(_) | Type::Real | Type::Float4 | Type::Float8 | Type::DoublePrecision => {
             *data_type = Type::DoublePrecision;
             if *kind != CastKind::TryCast {
-                wrap(expr, "as_float", []);
+                wrap_in_call(expr, "as_float", []);
             }
         }
         Type::Numeric(digits) | Type::Decimal(digits) => match digits {
             ExactNumberInfo::None if *kind != CastKind::TryCast => {
-                *expression = call("as_numeric", [take(expr)]);
+                *expression = call("as_numeric", [take_expression(expr)]);
             }
             ExactNumberInfo::PrecisionAndScale(_, scale @ 0..) => {
-                wrap(expr, "as_decimal", [number(scale.unsigned_abs())]);
+                wrap_in_call(expr, "as_decimal", [number_literal(scale.unsigned_abs())]);
             }
             _ => {}
         },
-        Type::Text => wrap(expr, "as_text", []),
+        Type::Text => wrap_in_call(expr, "as_text", []),
         Type::Varchar(length)
         | Type::CharacterVarying(length)
         | Type::Char(length)
         | Type::Character(length) => {
             *data_type = Type::Text;
-            wrap(expr, "as_text", []);
+            wrap_in_call(expr, "as_text", []);
             if let Some(CharacterLength::IntegerLength { length, .. }) = length {
-                wrap(expression, "left", [number(length)]);
+                wrap_in_call(expression, "left", [number_literal(length)]);
             }
         }
         _ => {}
     }
+}
+
+fn is_integer_literal(expression: &Expr) -> bool {
+    matches!(expression, Expr::Value(literal) if literal.to_string().parse::<i64>().is_ok())
 }
 
 fn rewrite_call(expression: &mut Expr) {
@@ -300,37 +316,45 @@ fn rewrite_call(expression: &mut Expr) {
 
     match &*name {
         part if DATE_PARTS.contains(&part) => {
-            *expression =
-                call("date_part", [text(part)].into_iter().chain(arguments(function).map(take)));
+            *expression = call(
+                "date_part",
+                [text_literal(part)].into_iter().chain(arguments(function).map(take_expression)),
+            );
         }
         // The engine truncates these for integers and decimals.
         "avg" | "mean" | "median" => {
-            arguments(function).for_each(|value| wrap(value, "as_float", []));
+            arguments(function).for_each(|value| wrap_in_call(value, "as_float", []));
         }
         // The engine interpolates in millionths, which is exact for quartiles.
         "percentile_cont" if is_quartile || function.over.is_some() => {
-            function.within_group.iter_mut().for_each(|key| wrap(&mut key.expr, "as_float", []));
+            function
+                .within_group
+                .iter_mut()
+                .for_each(|key| wrap_in_call(&mut key.expr, "as_float", []));
         }
         "percentile_cont" | "percentile_disc" | "mode" if function.within_group.len() == 1 => {
-            let fractions: Vec<Expr> = arguments(function).map(take).collect();
+            // `mode() WITHIN GROUP (ORDER BY x)` becomes `sorted_mode(array_agg(x ORDER BY x))`.
+            let fractions: Vec<Expr> = arguments(function).map(take_expression).collect();
             let order = core::mem::take(&mut function.within_group);
             function.args = argument_list(
                 [order[0].expr.clone()],
                 vec![FunctionArgumentClause::OrderBy(order)],
             );
             function.name = renamed("array_agg");
-            *expression =
-                call(&format!("sorted_{name}"), [take(expression)].into_iter().chain(fractions));
+            *expression = call(
+                &format!("sorted_{name}"),
+                [take_expression(expression)].into_iter().chain(fractions),
+            );
         }
         "concat" | "concat_ws" => {
             for value in arguments(function) {
-                wrap(value, "as_letter", []);
-                wrap(value, "as_text", []);
+                wrap_in_call(value, "as_letter", []);
+                wrap_in_call(value, "as_text", []);
             }
         }
         // These are unsigned, so their differences would wrap around.
         "rank" | "dense_rank" | "row_number" | "ntile" => {
-            let expr = Box::new(take(expression));
+            let expr = Box::new(take_expression(expression));
             *expression = Expr::Cast {
                 kind: CastKind::Cast,
                 expr,
@@ -339,7 +363,9 @@ fn rewrite_call(expression: &mut Expr) {
             };
         }
         _ if name.starts_with("regexp_") => {
-            arguments(function).skip(1).take(1).for_each(widen_classes);
+            if let Some(pattern) = arguments(function).nth(1) {
+                widen_regex_classes(pattern);
+            }
         }
         "every" => function.name = renamed("bool_and"),
         "variance" => function.name = renamed("var_samp"),

@@ -78,37 +78,48 @@ pub(super) fn all() -> Vec<Arc<ScalarUDF>> {
             Ok(row.text(0).split_once(KEY_END).map(|(_, text)| text).into())
         }),
         define("first_element", &[GENERIC], GENERIC, |row| Ok(or_null(row.list()?.first()))),
-        define("sorted_mode", &[GENERIC], GENERIC, |row| {
-            let values = row.list()?;
-            // `max_by_key` returns the last of equals, so reversing lets the first value win a tie.
-            let longest_run = values.chunk_by(ScalarValue::eq).rev().max_by_key(|run| run.len());
-            Ok(or_null(longest_run.and_then(<[_]>::first)))
-        }),
-        define("sorted_percentile_cont", &[GENERIC, Float64], Float64, interpolate),
-        define("sorted_percentile_disc", &[GENERIC, Float64], GENERIC, |row| {
-            let values = row.list()?;
-            let wanted = row.number(1) * f64::from(u32::try_from(values.len()).unwrap_or(u32::MAX));
-            let ranked = (1_u32..).zip(&values).find(|(rank, _)| f64::from(*rank) >= wanted);
-            Ok(or_null(ranked.map(|(_, value)| value)))
-        }),
+        define("sorted_mode", &[GENERIC], GENERIC, most_frequent_value),
+        define("sorted_percentile_cont", &[GENERIC, Float64], Float64, continuous_percentile),
+        define("sorted_percentile_disc", &[GENERIC, Float64], GENERIC, discrete_percentile),
     ]
 }
 
+/// Returns the most frequent value of a sorted list.
+fn most_frequent_value(row: Row<'_>) -> Result<ScalarValue> {
+    let values = row.list()?;
+    // `max_by_key` returns the last of equals, so reversing lets the first value win a tie.
+    let longest_run = values.chunk_by(ScalarValue::eq).rev().max_by_key(|run| run.len());
+    Ok(or_null(longest_run.and_then(<[_]>::first)))
+}
+
+/// Returns the first value of a sorted list that is at or beyond a fraction of it.
+fn discrete_percentile(row: Row<'_>) -> Result<ScalarValue> {
+    let values = row.list()?;
+    let least_rank = row.number(1) * f64::from(u32::try_from(values.len()).unwrap_or(u32::MAX));
+    let ranked = (1_u32..).zip(&values).find(|(rank, _)| f64::from(*rank) >= least_rank);
+    Ok(or_null(ranked.map(|(_, value)| value)))
+}
+
 /// Returns the value at a fraction of a sorted list.
-fn interpolate(row: Row<'_>) -> Result<ScalarValue> {
-    if !(0.0..=1.0).contains(&row.number(1)) {
+fn continuous_percentile(row: Row<'_>) -> Result<ScalarValue> {
+    let fraction = row.number(1);
+    if !(0.0..=1.0).contains(&fraction) {
         return plan_err!("a percentile is between 0 and 1");
     }
     let values = row.list()?;
     let last_index = u32::try_from(values.len().saturating_sub(1)).unwrap_or(u32::MAX);
-    let wanted = row.number(1) * f64::from(last_index);
+    let position = fraction * f64::from(last_index);
 
-    let number = |place: f64| {
-        let (_, value) = (0_u32..).zip(&values).find(|(index, _)| f64::from(*index) >= place)?;
+    // The position usually lies between two values, and the result is interpolated between them.
+    let number_at = |whole_position: f64| {
+        let (_, value) =
+            (0_u32..).zip(&values).find(|(index, _)| f64::from(*index) >= whole_position)?;
         f64::try_from(value.cast_to(&DataType::Float64).ok()?).ok()
     };
-    let ends = number(wanted.floor()).zip(number(wanted.ceil()));
-    Ok(ends.map(|(low, high)| (high - low).mul_add(wanted.fract(), low)).into())
+    let (Some(low), Some(high)) = (number_at(position.floor()), number_at(position.ceil())) else {
+        return Ok(ScalarValue::Float64(None));
+    };
+    Ok((high - low).mul_add(position.fract(), low).into())
 }
 
 fn or_null(value: Option<&ScalarValue>) -> ScalarValue {
@@ -243,12 +254,14 @@ impl ScalarUDFImpl for RowFunction {
         let fields = arrays.iter().map(|array| SortField::new(array.data_type().clone()));
         let keys = RowConverter::new(fields.collect())?.convert_columns(&arrays)?;
 
-        let mut known = HashMap::new();
+        // A batch has few distinct arguments, so the function is called once for each.
+        let mut result_index_by_key = HashMap::new();
         let mut results = Vec::new();
         let mut indices = Vec::new();
         for (row, key) in keys.iter().enumerate() {
-            let index = *known.entry(key).or_insert(results.len());
-            if index == results.len() {
+            let index = *result_index_by_key.entry(key).or_insert(results.len());
+            let is_new = index == results.len();
+            if is_new {
                 results.push(self.call(&arrays, row, call.return_type())?);
             }
             indices.push(index as u64);

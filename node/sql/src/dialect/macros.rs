@@ -33,10 +33,11 @@ pub(super) struct Macro {
 /// Parses `macros.txt`, whose lines have the form `NAMES(PATTERNS) = EXPRESSION`.
 pub(super) fn all(engine: &Arc<SessionState>) -> Macros {
     let mut by_name = BTreeMap::<_, Vec<Definition>>::new();
+    // A line has the form `NAMES(PATTERNS) = EXPRESSION`.
     let lines = include_str!("macros.txt").lines();
     for line in lines.filter(|line| line.starts_with(char::is_alphabetic)) {
-        let (names, rest) = line.split_once('(').expect("a macro has patterns");
-        let definition = rest.split_once(") = ").expect("a macro has an expression");
+        let (names, definition) = line.split_once('(').expect("a macro has patterns");
+        let definition = definition.split_once(") = ").expect("a macro has an expression");
         for name in names.split(' ') {
             by_name.entry(name).or_default().push(definition);
         }
@@ -86,9 +87,19 @@ impl Argument {
     }
 }
 
+/// Returns whether some arguments fit patterns such as `date|timestamp, text`.
+fn all_fit(arguments: &[Argument], patterns: &str) -> bool {
+    let fits_a_choice = |(choices, argument): (&str, &Argument)| {
+        choices.split('|').any(|pattern| argument.fits(pattern))
+    };
+    patterns.split(", ").count() == arguments.len()
+        && patterns.split(", ").zip(arguments).all(fits_a_choice)
+}
+
 /// Returns a schema with the columns `a`, `b`, `c` and so on.
-fn lettered<'a>(types: impl Iterator<Item = &'a DataType>) -> Result<DFSchema> {
-    let fields = ('a'..).zip(types).map(|(name, own)| Field::new(name, own.clone(), true));
+fn lettered_schema<'a>(types: impl Iterator<Item = &'a DataType>) -> Result<DFSchema> {
+    let fields =
+        ('a'..).zip(types).map(|(name, data_type)| Field::new(name, data_type.clone(), true));
     Schema::new(fields.collect::<Vec<_>>()).try_into()
 }
 
@@ -100,43 +111,41 @@ impl Macro {
             .map(|value| Ok(Argument { data_type: value.get_type(schema)?, value }));
         let arguments = typed.collect::<Result<Vec<_>>>()?;
 
-        let fits = |(patterns, _): &&Definition| {
-            let mut pairs = patterns.split(", ").zip(&arguments);
-            patterns.split(", ").count() == arguments.len()
-                && pairs.all(|(choices, argument)| {
-                    choices.split('|').any(|pattern| argument.fits(pattern))
-                })
-        };
+        match self.definitions.iter().find(|(patterns, _)| all_fit(&arguments, patterns)) {
+            Some((_, expression)) => self.substitute(expression, &arguments),
+            None => self.call_built_in(arguments),
+        }
+    }
 
-        let types = arguments.iter().map(|argument| &argument.data_type);
-        let Some((_, expression)) = self.definitions.iter().find(fits) else {
-            let types = types.map(DataType::to_string).collect::<Vec<_>>().join(", ");
-            let built_in =
-                self.engine.udf(self.name).map_err(|_| external(wrong_types(self.name, &types)))?;
-            return Ok(
-                built_in.call(arguments.into_iter().map(|argument| argument.value).collect())
-            );
+    /// Calls the engine's own function of the same name, for arguments that no definition fits.
+    fn call_built_in(&self, arguments: Vec<Argument>) -> Result<Expr> {
+        let Ok(built_in) = self.engine.udf(self.name) else {
+            let types: Vec<_> =
+                arguments.iter().map(|argument| argument.data_type.to_string()).collect();
+            return Err(external(wrong_types(self.name, &types.join(", "))));
         };
+        Ok(built_in.call(arguments.into_iter().map(|argument| argument.value).collect()))
+    }
 
+    /// Parses a definition, and puts the arguments in place of its columns `a`, `b`, `c` and so on.
+    fn substitute(&self, expression: &str, arguments: &[Argument]) -> Result<Expr> {
         // Only the pattern `scale` is followed by `{b}`, so this inserts nothing but digits.
-        let scale =
-            arguments.get(1).and_then(|second| second.value.as_literal()).map(ToString::to_string);
-        let letters = lettered(types)?;
-        let body = self.engine.create_logical_expr(
-            &expression.replace("{b}", &scale.unwrap_or_default()),
-            &letters,
-        )?;
+        let second_literal = arguments.get(1).and_then(|second| second.value.as_literal());
+        let expression =
+            expression.replace("{b}", &second_literal.map_or_default(ToString::to_string));
 
-        let body = body.transform_up(|part| {
-            Ok(match part {
-                Expr::Column(letter) => {
-                    Transformed::yes(arguments[letters.index_of_column(&letter)?].value.clone())
-                }
-                Expr::Alias(alias) => Transformed::yes(*alias.expr),
-                other => Transformed::no(other),
-            })
-        });
-        Ok(body?.data)
+        // The columns `a`, `b`, `c` and so on stand for the arguments.
+        let parameters = lettered_schema(arguments.iter().map(|argument| &argument.data_type))?;
+        let body = self.engine.create_logical_expr(&expression, &parameters)?;
+        let substituted = body.transform_up(|part| match part {
+            Expr::Column(letter) => {
+                let argument = &arguments[parameters.index_of_column(&letter)?];
+                Ok(Transformed::yes(argument.value.clone()))
+            }
+            Expr::Alias(alias) => Ok(Transformed::yes(*alias.expr)),
+            other => Ok(Transformed::no(other)),
+        })?;
+        Ok(substituted.data)
     }
 }
 
@@ -168,7 +177,7 @@ impl ScalarUDFImpl for Macro {
     }
 
     fn return_field_from_args(&self, call: ReturnFieldArgs<'_>) -> Result<FieldRef> {
-        let schema = lettered(call.arg_fields.iter().map(|field| field.data_type()))?;
+        let schema = lettered_schema(call.arg_fields.iter().map(|field| field.data_type()))?;
         let values = ('a'..)
             .zip(call.scalar_arguments)
             .map(|(name, literal)| literal.cloned().map_or_else(|| ident(name), lit));

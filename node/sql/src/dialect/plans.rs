@@ -19,30 +19,35 @@ use datafusion::optimizer::analyzer::type_coercion::TypeCoercion;
 use super::macros::Macro;
 
 pub(super) fn rewrite(plan: LogicalPlan, state: &SessionState) -> Result<LogicalPlan> {
-    let plan = plan.transform_up_with_subqueries(count_copies)?.data;
+    let plan = plan.transform_up_with_subqueries(number_copies_in_set_operation)?.data;
     // Before this, the type of a `CASE` or a `UNION` is only that of its first branch.
     let plan = TypeCoercion::new().analyze(plan, state.config_options())?;
-    let plan = rewrite_expressions(plan, |part, schema| {
-        if let Expr::ScalarFunction(call) = &part
-            && let Some(definition) = call.func.inner().downcast_ref::<Macro>()
-        {
-            return definition.expand(call.args.clone(), schema).map(Transformed::yes);
-        }
-        Ok(Transformed::no(part))
-    })?;
+    let plan = rewrite_expressions(plan, expand_macro)?;
     let plan = compare_intervals(plan, state)?;
+    keep_local_time(plan, state)
+}
 
+fn expand_macro(expression: Expr, schema: &DFSchema) -> Result<Transformed<Expr>> {
+    if let Expr::ScalarFunction(call) = &expression
+        && let Some(definition) = call.func.inner().downcast_ref::<Macro>()
+    {
+        return definition.expand(call.args.clone(), schema).map(Transformed::yes);
+    }
+    Ok(Transformed::no(expression))
+}
+
+fn keep_local_time(plan: LogicalPlan, state: &SessionState) -> Result<LogicalPlan> {
     // The engine would drop a time zone by converting to UTC, which can change the day.
     let to_local_time = state.udf("to_local_time")?;
-    rewrite_expressions(plan, |part, schema| match part {
-        Expr::Cast(mut cast)
-            if matches!(cast.field.data_type(), DataType::Timestamp(_, None))
-                && matches!(cast.expr.get_type(schema)?, DataType::Timestamp(_, Some(_))) =>
-        {
-            *cast.expr = to_local_time.call(vec![core::mem::take(&mut cast.expr)]);
-            Ok(Transformed::yes(Expr::Cast(cast)))
+    rewrite_expressions(plan, |part, schema| {
+        let Expr::Cast(mut cast) = part else { return Ok(Transformed::no(part)) };
+        let drops_time_zone = matches!(cast.field.data_type(), DataType::Timestamp(_, None))
+            && matches!(cast.expr.get_type(schema)?, DataType::Timestamp(_, Some(_)));
+        if !drops_time_zone {
+            return Ok(Transformed::no(Expr::Cast(cast)));
         }
-        other => Ok(Transformed::no(other)),
+        *cast.expr = to_local_time.call(vec![core::mem::take(&mut cast.expr)]);
+        Ok(Transformed::yes(Expr::Cast(cast)))
     })
 }
 
@@ -63,6 +68,8 @@ fn compare_intervals(plan: LogicalPlan, state: &SessionState) -> Result<LogicalP
         if !matches!(operands[0].get_type(schema)?, DataType::Interval(_)) {
             return Ok(Transformed::no(part));
         }
+
+        // The engine would put 25 hours before one day, so the lengths in seconds are compared.
         for operand in operands {
             **operand = interval_part.call(vec![lit("epoch"), core::mem::take(&mut **operand)]);
         }
@@ -80,9 +87,8 @@ fn rewrite_expressions(
         let names = NamePreserver::new(&step);
         let step = step.map_expressions(|expression| {
             let name = names.save(&expression);
-            Ok(expression
-                .transform_up(|part| rewrite(part, &schema))?
-                .update_data(|new| name.restore(new)))
+            let rewritten = expression.transform_up(|part| rewrite(part, &schema))?;
+            Ok(rewritten.update_data(|expression| name.restore(expression)))
         })?;
         step.map_data(LogicalPlan::recompute_schema)
     });
@@ -91,7 +97,9 @@ fn rewrite_expressions(
 
 /// Numbers the copies of each row in `EXCEPT ALL` and `INTERSECT ALL`, so that each matches only once.
 /// The engine plans them as joins that ignore how often a row occurs.
-fn count_copies(step: LogicalPlan) -> Result<Transformed<LogicalPlan>> {
+fn number_copies_in_set_operation(step: LogicalPlan) -> Result<Transformed<LogicalPlan>> {
+    // The engine plans `EXCEPT ALL` and `INTERSECT ALL` as such joins, which ignore how often a row
+    // occurs. With the copies of each row numbered, each matches only once.
     let LogicalPlan::Join(Join {
         left,
         right,
@@ -111,14 +119,21 @@ fn count_copies(step: LogicalPlan) -> Result<Transformed<LogicalPlan>> {
     let columns = |side: &LogicalPlan| {
         side.schema().columns().into_iter().map(Expr::Column).collect::<Vec<_>>()
     };
-    let numbered = |side: &Arc<LogicalPlan>, name: &str| {
+    let with_copy_number = |side: &Arc<LogicalPlan>, name: &str| {
         let number = row_number().partition_by(columns(side)).build()?.alias(name);
         LogicalPlanBuilder::from(Arc::clone(side)).window([number])
     };
 
-    let one = numbered(left, "__left_copy")?;
-    let other = numbered(right, "__right_copy")?.build()?;
-    let keys: (Vec<Column>, Vec<Column>) = (one.schema().columns(), other.schema().columns());
-    let joined = one.join_detailed(other, *kind, keys, None, NullEquality::NullEqualsNull)?;
+    let numbered_left = with_copy_number(left, "__left_copy")?;
+    let numbered_right = with_copy_number(right, "__right_copy")?.build()?;
+    let keys: (Vec<Column>, Vec<Column>) =
+        (numbered_left.schema().columns(), numbered_right.schema().columns());
+    let joined = numbered_left.join_detailed(
+        numbered_right,
+        *kind,
+        keys,
+        None,
+        NullEquality::NullEqualsNull,
+    )?;
     Ok(Transformed::yes(joined.project(columns(left))?.build()?))
 }

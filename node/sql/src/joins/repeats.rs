@@ -17,7 +17,7 @@ use datafusion::logical_expr::{
 };
 use dela_tables::{Function, Warning, WarningCode};
 
-use super::{ROWS, counted, run};
+use super::{ROWS, Side, count_rows_by_key, run};
 use crate::usage::{function, value_columns, warning};
 
 /// The most joined rows that are examined, which takes about 100 MB.
@@ -27,7 +27,7 @@ const EXAMINED_MAX: u32 = 1_000_000;
 const PATHS_MAX: usize = 32;
 
 /// The name of a row's number.
-const NUMBER: &str = "__number";
+const ROW_NUMBER: &str = "__number";
 
 /// The other side of a join, and its keys.
 type Counterpart = (Arc<LogicalPlan>, Vec<Expr>);
@@ -64,8 +64,8 @@ impl Call {
         };
 
         let value = values.into_iter().next()?;
-        let mut added = terms(&value);
-        added.retain(|term| function == Function::Sum && !term.is_empty());
+        let mut summed_terms = columns_by_term(&value);
+        summed_terms.retain(|term| function == Function::Sum && !term.is_empty());
 
         // A row for which a summed `CASE` gives 0 adds nothing, however often it is repeated.
         let has_value = if function == Function::Sum && matches!(value, Expr::Case(_)) {
@@ -78,26 +78,31 @@ impl Call {
             None => has_value,
         };
 
-        let whole = Self {
+        let whole_call = Self {
             input: Arc::clone(input),
             groups,
             contributes,
             columns,
             is_average: function == Function::Avg,
         };
-        if added.is_empty() {
-            return Some(vec![whole]);
+        if summed_terms.is_empty() {
+            return Some(vec![whole_call]);
         }
-        Some(added.into_iter().map(|columns| Self { columns, ..whole.clone() }).collect())
+        Some(
+            summed_terms
+                .into_iter()
+                .map(|columns| Self { columns, ..whole_call.clone() })
+                .collect(),
+        )
     }
 }
 
 /// Returns the columns in each term of an expression.
-fn terms(value: &Expr) -> Vec<Vec<Column>> {
+fn columns_by_term(value: &Expr) -> Vec<Vec<Column>> {
     match value {
-        Expr::Cast(cast) => terms(&cast.expr),
+        Expr::Cast(cast) => columns_by_term(&cast.expr),
         Expr::BinaryExpr(binary) if matches!(binary.op, Operator::Plus | Operator::Minus) => {
-            [terms(&binary.left), terms(&binary.right)].concat()
+            [columns_by_term(&binary.left), columns_by_term(&binary.right)].concat()
         }
         other => vec![value_columns(other)],
     }
@@ -127,6 +132,13 @@ pub(super) async fn check(plan: &LogicalPlan, state: &SessionState) -> Result<Op
     Ok(None)
 }
 
+#[derive(Default)]
+struct RowCounts {
+    rows: i64,
+    /// The number of distinct keys among them.
+    distinct: i64,
+}
+
 struct Checker<'a> {
     state: &'a SessionState,
     has_repeated_keys: HashMap<Counterpart, bool>,
@@ -134,17 +146,17 @@ struct Checker<'a> {
 
 impl Checker<'_> {
     /// Returns the number of rows, and of their distinct keys.
-    async fn count(&self, plan: LogicalPlanBuilder, keys: Vec<Expr>) -> Result<[i64; 2]> {
-        let totals = counted(plan, keys)?
+    async fn count_rows(&self, plan: LogicalPlanBuilder, keys: Vec<Expr>) -> Result<RowCounts> {
+        let totals = count_rows_by_key(plan, keys)?
             .aggregate(Vec::<Expr>::new(), [sum(ident(ROWS)), count(ident(ROWS))])?;
         let batches = run(totals, self.state).await?;
-        let Some(batch) = batches.first() else { return Ok([0, 0]) };
+        let Some(batch) = batches.first() else { return Ok(RowCounts::default()) };
 
-        let cell = |index| match ScalarValue::try_from_array(batch.column(index), 0)? {
+        let count_in_column = |index| match ScalarValue::try_from_array(batch.column(index), 0)? {
             ScalarValue::Int64(Some(count)) => Result::<_>::Ok(count),
             _ => Ok(0),
         };
-        Ok([cell(0)?, cell(1)?])
+        Ok(RowCounts { rows: count_in_column(0)?, distinct: count_in_column(1)? })
     }
 
     async fn may_repeat(&mut self, counterpart: Counterpart) -> Result<bool> {
@@ -153,7 +165,8 @@ impl Checker<'_> {
         }
         let (side, keys) = counterpart.clone();
         let examined = LogicalPlanBuilder::from(side).limit(0, Some(EXAMINED_MAX as usize))?;
-        let [rows, distinct] = self.count(examined, keys).await?;
+        let RowCounts { rows, distinct } = self.count_rows(examined, keys).await?;
+        // At the limit, a repeated key may be among the rows that were not examined.
         let may_repeat = rows > distinct || rows == i64::from(EXAMINED_MAX);
         Ok(*self.has_repeated_keys.entry(counterpart).or_insert(may_repeat))
     }
@@ -161,48 +174,64 @@ impl Checker<'_> {
     /// Checks the rows that a call's columns come from. A count, or a product of several
     /// tables, is sound if the rows of one of them are not repeated.
     async fn check(&mut self, call: &Call) -> Result<Option<Warning>> {
-        let mut suspects = Vec::new();
-        for sides in 0..PATHS_MAX {
+        // A count, or a product of several tables, is sound if the rows of any one table are not
+        // repeated. So each way to choose a side of each join is tried, first by its keys alone.
+        let mut suspect_plans = Vec::new();
+        for side_choices in 0..PATHS_MAX {
             let mut counterparts = Vec::new();
-            let numbered = number_rows(&call.input, &call.columns, sides, &mut counterparts)?;
-            let mut is_possible = false;
-            for counterpart in counterparts {
-                is_possible = is_possible || self.may_repeat(counterpart).await?;
-            }
-            if !is_possible {
+            let numbered =
+                number_rows(&call.input, &call.columns, side_choices, &mut counterparts)?;
+            if !self.any_may_repeat(counterparts).await? {
                 return Ok(None);
             }
-            if !suspects.contains(&numbered) {
-                suspects.push(numbered);
+            if !suspect_plans.contains(&numbered) {
+                suspect_plans.push(numbered);
             }
         }
 
-        let mut found = None;
-        for numbered in suspects {
-            let Some(own) = self.repeats(call, numbered).await? else { return Ok(None) };
-            found.get_or_insert(own);
+        let mut first_warning = None;
+        for numbered in suspect_plans {
+            let Some(warning) = self.warn_if_repeated(call, numbered).await? else {
+                return Ok(None);
+            };
+            first_warning.get_or_insert(warning);
         }
-        Ok(found)
+        Ok(first_warning)
     }
 
-    async fn repeats(&self, call: &Call, numbered: LogicalPlan) -> Result<Option<Warning>> {
+    async fn any_may_repeat(&mut self, counterparts: Vec<Counterpart>) -> Result<bool> {
+        for counterpart in counterparts {
+            if self.may_repeat(counterpart).await? {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+
+    async fn warn_if_repeated(
+        &self,
+        call: &Call,
+        numbered: LogicalPlan,
+    ) -> Result<Option<Warning>> {
         let examined = LogicalPlanBuilder::from(numbered)
             .filter(call.contributes.clone())?
             .limit(0, Some(EXAMINED_MAX as usize))?;
-        let examined = examined.filter(ident(NUMBER).is_not_null())?;
-        let [rows, distinct] = self
-            .count(examined.clone(), call.groups.iter().cloned().chain([ident(NUMBER)]).collect())
-            .await?;
+        let examined = examined.filter(ident(ROW_NUMBER).is_not_null())?;
+        let groups_and_number = call.groups.iter().cloned().chain([ident(ROW_NUMBER)]).collect();
+        let RowCounts { rows, distinct } =
+            self.count_rows(examined.clone(), groups_and_number).await?;
+        let has_repeats = rows > distinct;
+        let has_reached_limit = rows == i64::from(EXAMINED_MAX);
 
         // The average of one repeated value is that value.
-        if call.is_average
-            && rows < i64::from(EXAMINED_MAX)
-            && self.count(examined, call.groups.clone()).await?[1] == distinct
-        {
-            return Ok(None);
+        if call.is_average && !has_reached_limit {
+            let group_count = self.count_rows(examined, call.groups.clone()).await?.distinct;
+            if group_count == distinct {
+                return Ok(None);
+            }
         }
 
-        let (swedish, english) = match (rows > distinct, rows == i64::from(EXAMINED_MAX)) {
+        let (swedish, english) = match (has_repeats, has_reached_limit) {
             (false, false) => return Ok(None),
             (true, false) => (
                 format!("gör {distinct} rader till {rows}"),
@@ -230,31 +259,28 @@ impl Checker<'_> {
     }
 }
 
-/// Returns a plan with the column [`NUMBER`], which identifies the row that some columns come from. It
-/// notes the counterpart in each join after that. Where the columns leave a choice, the bits of
-/// `sides` choose a side of each join.
+/// Returns a plan with the column [`ROW_NUMBER`], which identifies the row that some columns come from.
+/// It notes the counterpart in each join after that. Where the columns leave a choice, the bits of
+/// `side_choices` choose a side of each join.
 fn number_rows(
     plan: &LogicalPlan,
     columns: &[Column],
-    sides: usize,
+    side_choices: usize,
     counterparts: &mut Vec<Counterpart>,
 ) -> Result<LogicalPlan> {
     let indices =
         || columns.iter().filter_map(|column| plan.schema().maybe_index_of_column(column));
-    let within = |input: &LogicalPlan| -> Vec<Column> {
-        columns.iter().filter(|column| input.schema().has_column(column)).cloned().collect()
-    };
 
-    let mut inputs: Vec<LogicalPlan> = plan.inputs().into_iter().cloned().collect();
+    // The numbering moves down to the step's input, for as long as the columns can be traced there.
     match plan {
         LogicalPlan::Projection(step) => {
-            let inner: Vec<_> =
+            let input_columns: Vec<_> =
                 indices().flat_map(|index| value_columns(&step.expr[index])).collect();
-            if inner.is_empty() == columns.is_empty() {
-                let input = number_rows(&step.input, &inner, sides, counterparts)?;
-                return LogicalPlanBuilder::from(input)
-                    .project(step.expr.iter().cloned().chain([ident(NUMBER)]))?
-                    .build();
+            let is_traced = input_columns.is_empty() == columns.is_empty();
+            if is_traced {
+                let input = number_rows(&step.input, &input_columns, side_choices, counterparts)?;
+                let values = step.expr.iter().cloned().chain([ident(ROW_NUMBER)]);
+                return LogicalPlanBuilder::from(input).project(values)?.build();
             }
         }
         LogicalPlan::SubqueryAlias(_)
@@ -262,45 +288,68 @@ fn number_rows(
         | LogicalPlan::Sort(_)
         | LogicalPlan::Limit(_)
         | LogicalPlan::Window(_) => {
-            let names = inputs[0].schema().columns();
-            if let Some(inner) =
-                indices().map(|index| names.get(index).cloned()).collect::<Option<Vec<_>>>()
-            {
-                return plan.with_new_exprs(
-                    plan.expressions(),
-                    vec![number_rows(&inputs[0], &inner, sides, counterparts)?],
-                );
+            // These steps keep their input's columns in the same positions.
+            let input = plan.inputs()[0];
+            let names = input.schema().columns();
+            let input_columns: Option<Vec<_>> =
+                indices().map(|index| names.get(index).cloned()).collect();
+            if let Some(input_columns) = input_columns {
+                let input = number_rows(input, &input_columns, side_choices, counterparts)?;
+                return plan.with_new_exprs(plan.expressions(), vec![input]);
             }
         }
         LogicalPlan::Join(join) => {
-            if let Some(side) = kept_sides(join, sides & 1)
-                .into_iter()
-                .find(|side| columns.is_empty() || !within(&inputs[*side]).is_empty())
-            {
-                if join.join_type == JoinType::Inner || join.join_type.is_outer() {
-                    // The counterpart is the other side of the join, with its keys.
-                    let keys = join.on.iter().map(|(left, right)| [right, left][side].clone());
-                    counterparts
-                        .push((Arc::clone([&join.right, &join.left][side]), keys.collect()));
-                }
-                inputs[side] =
-                    number_rows(&inputs[side], &within(&inputs[side]), sides >> 1, counterparts)?;
+            if let Some(inputs) = number_join_side(join, columns, side_choices, counterparts)? {
                 return plan.with_new_exprs(plan.expressions(), inputs);
             }
         }
         _ => {}
     }
 
-    LogicalPlanBuilder::from(plan.clone()).window([row_number().alias(NUMBER)])?.build()
+    LogicalPlanBuilder::from(plan.clone()).window([row_number().alias(ROW_NUMBER)])?.build()
+}
+
+/// Numbers the rows of the side of a join that has some columns, and returns both inputs.
+fn number_join_side(
+    join: &Join,
+    columns: &[Column],
+    side_choices: usize,
+    counterparts: &mut Vec<Counterpart>,
+) -> Result<Option<Vec<LogicalPlan>>> {
+    let columns_in = |side: Side| -> Vec<Column> {
+        let schema = side.input(join).schema();
+        columns.iter().filter(|column| schema.has_column(column)).cloned().collect()
+    };
+
+    // The lowest bit is the choice for this join, and the others are for the joins below it.
+    let preferred = if side_choices & 1 == 0 { Side::Left } else { Side::Right };
+    let mut candidates = kept_sides(join, preferred).into_iter();
+    let Some(side) = candidates.find(|side| columns.is_empty() || !columns_in(*side).is_empty())
+    else {
+        return Ok(None);
+    };
+
+    let other = side.other();
+    if join.join_type == JoinType::Inner || join.join_type.is_outer() {
+        counterparts.push((Arc::clone(other.input(join)), other.equality_keys(join)));
+    }
+
+    let numbered =
+        number_rows(side.input(join), &columns_in(side), side_choices >> 1, counterparts)?;
+    let unchanged = LogicalPlan::clone(other.input(join));
+    Ok(Some(match side {
+        Side::Left => vec![numbered, unchanged],
+        Side::Right => vec![unchanged, numbered],
+    }))
 }
 
 /// Returns the sides whose columns a join passes on, the preferred one first.
-fn kept_sides(join: &Join, preferred: usize) -> Vec<usize> {
+fn kept_sides(join: &Join, preferred: Side) -> Vec<Side> {
     match join.join_type {
-        JoinType::LeftSemi | JoinType::LeftAnti | JoinType::LeftMark => vec![0],
-        JoinType::RightSemi | JoinType::RightAnti | JoinType::RightMark => vec![1],
+        JoinType::LeftSemi | JoinType::LeftAnti | JoinType::LeftMark => vec![Side::Left],
+        JoinType::RightSemi | JoinType::RightAnti | JoinType::RightMark => vec![Side::Right],
         JoinType::Inner | JoinType::Left | JoinType::Right | JoinType::Full => {
-            vec![preferred, 1 - preferred]
+            vec![preferred, preferred.other()]
         }
     }
 }

@@ -12,7 +12,7 @@ use datafusion::functions_aggregate::expr_fn::{min, sum};
 use datafusion::logical_expr::{Expr, Join, JoinType, LogicalPlan, ident};
 use dela_tables::{Field, Warning, WarningCode};
 
-use super::{ROWS, counted, run};
+use super::{ROWS, Side, count_rows_by_key, run};
 use crate::provider::StoredTable;
 use crate::usage::warning;
 
@@ -22,8 +22,8 @@ const JOINED_ROWS_MAX: usize = 20_000;
 /// A join that looks up the rows that a query adds or lists.
 pub(crate) struct Lookup {
     pub(crate) join: Join,
-    /// The side with those rows: 0 for the left, and 1 for the right.
-    pub(crate) side: usize,
+    /// The side with those rows.
+    pub(crate) side: Side,
 }
 
 /// Returns whether a filter selects among the periods of a table that repeats its rows for each.
@@ -37,9 +37,9 @@ pub(crate) fn picks_year(table: &StoredTable, filter: &Expr) -> bool {
 
 /// Returns whether a plan is a list to look things up in. A top list is a selection, and a join
 /// of large tables would take too long without its filters.
-fn is_register(plan: &LogicalPlan) -> Result<bool> {
+fn is_lookup_table(plan: &LogicalPlan) -> Result<bool> {
     let has_join = plan.exists(|step| Ok(matches!(step, LogicalPlan::Join(_))))?;
-    let is_other = plan.exists(|step| {
+    let is_top_list_or_large_join = plan.exists(|step| {
         Ok(match step {
             LogicalPlan::Limit(_) => true,
             LogicalPlan::Sort(sort) => sort.fetch.is_some(),
@@ -49,10 +49,10 @@ fn is_register(plan: &LogicalPlan) -> Result<bool> {
             _ => false,
         })
     });
-    Ok(!is_other?)
+    Ok(!is_top_list_or_large_join?)
 }
 
-fn unfiltered(plan: &LogicalPlan) -> Result<LogicalPlan> {
+fn without_filters_except_year(plan: &LogicalPlan) -> Result<LogicalPlan> {
     let plan = plan.clone().transform_up(|step| {
         Ok(match step {
             LogicalPlan::TableScan(mut scan) => {
@@ -75,27 +75,30 @@ fn unfiltered(plan: &LogicalPlan) -> Result<LogicalPlan> {
 }
 
 /// Returns the values by which the rows of one side find their matches.
-pub(crate) fn keys(join: &Join, side: usize) -> Vec<Expr> {
+pub(crate) fn keys(join: &Join, side: Side) -> Vec<Expr> {
     if !join.on.is_empty() {
-        return join.on.iter().map(|(left, right)| [left, right][side].clone()).collect();
+        return side.equality_keys(join);
     }
     let used = join.filter.as_ref().map_or_default(Expr::column_refs);
-    let columns = [&join.left, &join.right][side].schema().columns().into_iter();
+    let columns = side.input(join).schema().columns().into_iter();
     columns.filter(|column| used.contains(column)).map(Expr::Column).collect()
 }
 
-/// Returns the conditions of a join, after [`counted`] has grouped one side by its keys.
-fn conditions(join: &Join, side: usize) -> Result<Vec<Expr>> {
-    let grouped = |index| ident(format!("__key{index}"));
-    let keyless_filter = if join.on.is_empty() { join.filter.clone() } else { None };
-    let Some(filter) = keyless_filter else {
-        let others = keys(join, 1 - side).into_iter().enumerate();
-        return Ok(others.map(|(index, key)| grouped(index).eq(key)).collect());
+/// Returns the conditions of a join, after [`count_rows_by_key`] has grouped one side.
+fn conditions_on_grouped_keys(join: &Join, side: Side) -> Result<Vec<Expr>> {
+    // Grouping has renamed this side's keys to `__key0`, `__key1` and so on.
+    let grouped_key = |index| ident(format!("__key{index}"));
+
+    let filter_without_equality = if join.on.is_empty() { join.filter.clone() } else { None };
+    let Some(filter) = filter_without_equality else {
+        let other_keys = keys(join, side.other()).into_iter().enumerate();
+        return Ok(other_keys.map(|(index, key)| grouped_key(index).eq(key)).collect());
     };
+
     let side_keys = keys(join, side);
     let filter = filter.transform_up(|part| {
         Ok(match side_keys.iter().position(|key| *key == part) {
-            Some(index) => Transformed::yes(grouped(index)),
+            Some(index) => Transformed::yes(grouped_key(index)),
             None => Transformed::no(part),
         })
     })?;
@@ -106,16 +109,19 @@ pub(super) async fn check(
     Lookup { join, side }: &Lookup,
     state: &SessionState,
 ) -> Result<Option<Warning>> {
-    let inputs = [&join.left, &join.right];
-
-    let other = inputs[1 - side];
+    let other = side.other().input(join);
     // A comparison with one value, such as the mean, selects on purpose.
-    if other.max_rows() == Some(1) || !is_register(other)? {
+    if other.max_rows() == Some(1) || !is_lookup_table(other)? {
         return Ok(None);
     }
 
-    let lost = counted(Arc::clone(inputs[*side]).into(), keys(join, *side))?
-        .join_on(unfiltered(other)?, JoinType::LeftAnti, conditions(join, *side)?)?
+    // This query counts the rows without a match, and picks one of their keys as an example.
+    let lost = count_rows_by_key(Arc::clone(side.input(join)).into(), keys(join, *side))?
+        .join_on(
+            without_filters_except_year(other)?,
+            JoinType::LeftAnti,
+            conditions_on_grouped_keys(join, *side)?,
+        )?
         .aggregate(Vec::<Expr>::new(), [sum(ident(ROWS)), min(ident("__key0"))])?;
     let Some(totals) = run(lost, state).await?.pop() else { return Ok(None) };
     let cell = |index| ScalarValue::try_from_array(totals.column(index), 0);

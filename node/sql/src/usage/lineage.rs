@@ -23,6 +23,13 @@ pub(super) struct Source {
     pub(super) lacks_year: bool,
 }
 
+impl Source {
+    /// Returns a column as a scan reads it.
+    pub(super) fn stored(scan: usize, column: &Column) -> Self {
+        Self { scan, name: column.name.clone(), period: None, lacks_year: false }
+    }
+}
+
 pub(super) type Sources = BTreeSet<Source>;
 
 /// The columns of a step of the plan, and the least number of its rows as far as that is known.
@@ -40,10 +47,15 @@ pub(super) fn is_scan(plan: &LogicalPlan, input: &Output) -> bool {
         LogicalPlan::SubqueryAlias(_) => input.is_scan,
         // The optimiser computes the common parts of aggregates here, under new names.
         LogicalPlan::Projection(step) => {
+            let is_common_part = |value: &Expr| {
+                let (_, name) = value.qualified_name();
+                name.starts_with("__")
+            };
             input.is_scan
-                && step.expr.iter().all(|value| {
-                    value.try_as_col().is_some() || value.qualified_name().1.starts_with("__")
-                })
+                && step
+                    .expr
+                    .iter()
+                    .all(|value| value.try_as_col().is_some() || is_common_part(value))
         }
         _ => false,
     }
@@ -69,35 +81,36 @@ pub(super) fn strict_groups(groups: &[Expr]) -> Result<Vec<Expr>> {
 
 /// Returns whether an aggregate or another wrapper has a product as its only value.
 pub(super) fn is_product(expression: &Expr) -> bool {
-    match (expression, &*value_parts(expression)) {
+    match (expression, &*value_operands(expression)) {
         (Expr::BinaryExpr(binary), _) if binary.op == Operator::Multiply => true,
         (_, [only]) => is_product(only),
         _ => false,
     }
 }
 
-fn parts(expression: &Expr) -> Vec<&Expr> {
-    let mut parts = Vec::new();
+fn operands(expression: &Expr) -> Vec<&Expr> {
+    let mut operands = Vec::new();
     let visited = expression.apply_children(|part| {
-        parts.push(part);
+        operands.push(part);
         Ok(TreeNodeRecursion::Continue)
     });
-    visited.map_or(Vec::new(), |_| parts)
+    visited.map_or(Vec::new(), |_| operands)
 }
 
 /// Returns the parts of an expression without conditions and divisors, which a sum does not add.
-fn value_parts(expression: &Expr) -> Vec<&Expr> {
+fn value_operands(expression: &Expr) -> Vec<&Expr> {
     match expression {
         Expr::Case(case) => {
             let results = case.when_then_expr.iter().map(|(_, value)| value);
             results.chain(&case.else_expr).map(Box::as_ref).collect()
         }
         Expr::BinaryExpr(binary) if binary.op == Operator::Divide => vec![&binary.left],
+        // Only comparisons have a negation.
         Expr::BinaryExpr(binary) if binary.op.negate().is_some() => Vec::new(),
         Expr::AggregateFunction(call) if call.func.name() == "count" => Vec::new(),
         Expr::AggregateFunction(call) => call.params.args.iter().collect(),
         Expr::WindowFunction(call) => call.params.args.iter().collect(),
-        other => parts(other),
+        other => operands(other),
     }
 }
 
@@ -105,7 +118,7 @@ fn value_parts(expression: &Expr) -> Vec<&Expr> {
 pub(crate) fn value_columns(expression: &Expr) -> Vec<Column> {
     match expression {
         Expr::Column(column) => vec![column.clone()],
-        other => value_parts(other).into_iter().flat_map(value_columns).collect(),
+        other => value_operands(other).into_iter().flat_map(value_columns).collect(),
     }
 }
 
@@ -124,23 +137,29 @@ fn period_of(expression: &Expr) -> Option<Period> {
         Expr::ScalarFunction(call)
             if !["period_day", "period_start", "to_local_time"].contains(&call.name()) =>
         {
-            // The period is guessed from the call's literal arguments, such as a unit or a date
-            // pattern.
-            let literals: String =
-                call.args.iter().filter_map(Expr::as_literal).map(ToString::to_string).collect();
-            let has =
-                |parts: &[&str]| parts.iter().any(|part| literals.to_lowercase().contains(part));
-            Some(if has(&["day", "dd", "%d", "do", "dy", "w", "hour", "hh", "minute"]) {
-                Period::Day
-            } else if has(&["mon", "mm", "%m", "7"]) {
-                Period::Month
-            } else if has(&["q"]) {
-                Period::Quarter
-            } else {
-                Period::Year
-            })
+            Some(guess_period(&call.args))
         }
         _ => None,
+    }
+}
+
+/// Guesses the period of a function's result from its literal arguments, such as a unit or a pattern.
+fn guess_period(arguments: &[Expr]) -> Period {
+    let literals: String =
+        arguments.iter().filter_map(Expr::as_literal).map(ToString::to_string).collect();
+    let literals = literals.to_lowercase();
+    let mentions =
+        |fragments: &[&str]| fragments.iter().any(|fragment| literals.contains(fragment));
+
+    if mentions(&["day", "dd", "%d", "do", "dy", "w", "hour", "hh", "minute"]) {
+        Period::Day
+    } else if mentions(&["mon", "mm", "%m", "7"]) {
+        // The first 7 characters of a date, as in `left(date, 7)`, are its month.
+        Period::Month
+    } else if mentions(&["q"]) {
+        Period::Quarter
+    } else {
+        Period::Year
     }
 }
 
@@ -154,7 +173,7 @@ fn drops_year(expression: &Expr) -> bool {
 }
 
 impl Output {
-    pub(super) fn of(&self, column: &Column) -> Sources {
+    pub(super) fn sources_of(&self, column: &Column) -> Sources {
         let is_same = |other: &Column| {
             other.name == column.name
                 && (column.relation.is_none() || other.relation == column.relation)
@@ -167,17 +186,17 @@ impl Output {
     }
 
     pub(super) fn used_by<'e>(&self, expressions: impl IntoIterator<Item = &'e Expr>) -> Sources {
-        expressions.into_iter().flat_map(|expression| self.trace(expression, parts)).collect()
+        expressions.into_iter().flat_map(|expression| self.trace(expression, operands)).collect()
     }
 
     /// Like [`Self::used_by`], without conditions and divisors.
-    pub(super) fn value(&self, expression: &Expr) -> Sources {
-        self.trace(expression, value_parts)
+    pub(super) fn value_sources(&self, expression: &Expr) -> Sources {
+        self.trace(expression, value_operands)
     }
 
-    fn trace(&self, expression: &Expr, parts: fn(&Expr) -> Vec<&Expr>) -> Sources {
+    fn trace(&self, expression: &Expr, operands_of: fn(&Expr) -> Vec<&Expr>) -> Sources {
         if let Expr::Column(column) = expression {
-            return self.of(column);
+            return self.sources_of(column);
         }
 
         let reduced_to = period_of(expression);
@@ -186,15 +205,19 @@ impl Output {
             _ => false,
         };
 
-        let sources = parts(expression).into_iter().flat_map(|part| self.trace(part, parts));
-        let reduced = sources.map(|source| match source.period {
-            None | Some(Period::Day) => Source { period: reduced_to.or(source.period), ..source },
-            Some(_) if names_period => Source { period: reduced_to.min(source.period), ..source },
-            Some(_) => source,
-        });
+        let sources =
+            operands_of(expression).into_iter().flat_map(|part| self.trace(part, operands_of));
         let drops_year = drops_year(expression);
-        reduced
-            .map(|source| Source { lacks_year: source.lacks_year || drops_year, ..source })
-            .collect()
+        let reduce = |source: Source| {
+            let period = match source.period {
+                // A date that is still exact gets the period of this expression, if it has one.
+                None | Some(Period::Day) => reduced_to.or(source.period),
+                // A reduced one changes only in a function that names its period.
+                Some(_) if names_period => reduced_to.min(source.period),
+                unchanged => unchanged,
+            };
+            Source { period, lacks_year: source.lacks_year || drops_year, ..source }
+        };
+        sources.map(reduce).collect()
     }
 }

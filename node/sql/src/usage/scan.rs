@@ -12,7 +12,7 @@ use datafusion::logical_expr::utils::split_binary;
 use datafusion::logical_expr::{Expr, Operator, TableScan};
 use dela_tables::basis::{Condition, DayRange, DaySet, Needs, Scope, Tally};
 use dela_tables::specification::columns::PUBLISHER;
-use dela_tables::{QueryError, Request, RowSet, Warning, WarningCode};
+use dela_tables::{Function, QueryError, Request, RowSet, Warning, WarningCode};
 
 use super::warning;
 use crate::arrays::StoredColumn;
@@ -101,59 +101,94 @@ impl Scanned {
         self.conditional.iter().map(narrow).collect()
     }
 
+    /// Returns whether some request of its rows has an aggregate with this function.
+    pub(super) fn has_aggregate(&self, function: Function) -> bool {
+        let conditional = self.conditional.iter().map(|(_, request)| request);
+        let requests = self.requests.iter().chain(conditional);
+        requests
+            .flat_map(|request| &request.aggregates)
+            .any(|aggregate| aggregate.function == function)
+    }
+
     pub(super) fn tally(&self, request: &Request, state: &dyn Session) -> Result<Tally> {
         let mut conditions: Vec<_> =
             self.tested.iter().map(|(key, needs)| Condition::reading(key, *needs)).collect();
         let mut scope = Scope::default();
-
         for filter in &self.filters {
             let columns = self.stored.columns_of(filter);
-            // A companion column, `name__text`, has the text of the cells that have another type.
-            let has_odd_texts = columns.iter().any(|column| column.reader.column.is_companion);
-            let needs_of = |key: &str| {
-                let is_same =
-                    |name: &str| self.stored.field(name).is_some_and(|field| field.key() == key);
-                let needs = needs(filter, |tested| {
-                    tested.column_refs().iter().any(|column| is_same(&column.name))
-                })?;
-                if needs == Needs::Value && self.drops_empty_text(filter, key, state)? {
-                    return Ok((key.to_owned(), Needs::Text));
-                }
-                Ok((key.to_owned(), if has_odd_texts { needs.min(Needs::Unmasked) } else { needs }))
-            };
+            self.narrow_scope(&mut scope, filter, &columns, state)?;
 
-            let fields: Vec<_> =
-                columns.iter().filter_map(|column| self.stored.field(&column.name)).collect();
-            if let ([column], [field]) = (&*columns, &*fields)
-                && !has_odd_texts
-            {
-                if field.is_time() {
-                    scope.limit_days(field.key(), &self.days(filter, column, state)?);
-                } else if field.key() == PUBLISHER
-                    && let Some((names, are_wanted)) = named_values(filter)
-                {
-                    scope.limit_publishers(names, are_wanted);
-                }
-            }
-
-            let test = move |rows| {
-                self.stored
-                    .keep(state, filter, rows)
-                    .map_err(|error| QueryError::Refused(explain(&error, &[]).refusal))
+            let keep_passing_rows = move |rows| {
+                let kept = self.stored.keep(state, filter, rows);
+                kept.map_err(|error| QueryError::Refused(explain(&error, &[]).refusal))
             };
-            conditions.push(Condition::new(
-                fields.iter().map(|field| needs_of(field.key())).collect::<Result<_>>()?,
-                Box::new(test),
-            ));
+            let needs = self.needs_by_key(filter, &columns, state)?;
+            conditions.push(Condition::new(needs, Box::new(keep_passing_rows)));
         }
 
         let table = &self.stored.table;
         let mut tally =
             table.tally_rows(request, &self.rows, conditions, scope).map_err(external)?;
         tally.pools_years = self.pools_years;
-        let projected = self.projected.iter().filter_map(|name| self.stored.field(name));
-        tally.columns.extend(projected.map(|field| field.key().to_owned()));
+        tally.columns.extend(self.projected_keys());
         Ok(tally)
+    }
+
+    /// Limits the days or the publishers of a scope, if a filter tests only that column.
+    fn narrow_scope(
+        &self,
+        scope: &mut Scope,
+        filter: &Expr,
+        columns: &[Arc<StoredColumn>],
+        state: &dyn Session,
+    ) -> Result<()> {
+        let [column] = columns else { return Ok(()) };
+        let Some(field) = self.stored.field(&column.name) else { return Ok(()) };
+        if column.reader.column.is_companion {
+            return Ok(());
+        }
+
+        if field.is_time() {
+            scope.limit_days(field.key(), &self.selected_days(filter, column, state)?);
+        } else if field.key() == PUBLISHER
+            && let Some((names, are_wanted)) = named_values(filter)
+        {
+            scope.limit_publishers(names, are_wanted);
+        }
+        Ok(())
+    }
+
+    /// Returns what a filter needs of each of its columns, by the column's key.
+    fn needs_by_key(
+        &self,
+        filter: &Expr,
+        columns: &[Arc<StoredColumn>],
+        state: &dyn Session,
+    ) -> Result<Vec<(String, Needs)>> {
+        // A companion column, `name__text`, has the text of the cells that have another type.
+        let reads_odd_texts = columns.iter().any(|column| column.reader.column.is_companion);
+
+        let mut needs_by_key = Vec::new();
+        for field in columns.iter().filter_map(|column| self.stored.field(&column.name)) {
+            let key = field.key();
+            let mut field_needs = needs(filter, |tested| self.reads_field(tested, key))?;
+            if field_needs == Needs::Value && self.drops_empty_text(filter, key, state)? {
+                field_needs = Needs::Text;
+            } else if reads_odd_texts {
+                field_needs = field_needs.min(Needs::Unmasked);
+            }
+            needs_by_key.push((key.to_owned(), field_needs));
+        }
+        Ok(needs_by_key)
+    }
+
+    /// Returns whether an expression reads the stored field with this key.
+    fn reads_field(&self, expression: &Expr, key: &str) -> bool {
+        let columns = expression.column_refs();
+        columns
+            .iter()
+            .filter_map(|column| self.stored.field(&column.name))
+            .any(|field| field.key() == key)
     }
 
     /// Returns whether a filter excludes some texts of a column, and loses its empty cells with them.
@@ -178,42 +213,47 @@ impl Scanned {
             return Ok(false);
         }
 
-        let texts = cast(&StringArray::from(vec![Some(""), None]), &column.data_type)?;
+        // An empty cell is `NULL` in SQL, so it is lost if the filter passes `''` but not `NULL`.
+        let empty_and_null = cast(&StringArray::from(vec![Some(""), None]), &column.data_type)?;
         // A cast of the empty text may fail. The filter would not have kept it then.
-        let passes = Predicate::new(state, filter, &columns)?.passes(vec![texts]);
+        let passes = Predicate::new(state, filter, &columns)?.passes(vec![empty_and_null]);
         Ok(passes.is_ok_and(|passes| passes.value(0) && !passes.value(1)))
     }
 
     /// Returns the days that a filter selects, by trying it on a calendar around the column's own days.
-    fn days(
+    fn selected_days(
         &self,
         filter: &Expr,
         column: &Arc<StoredColumn>,
         state: &dyn Session,
     ) -> Result<DaySet> {
-        let test = Predicate::new(state, filter, core::slice::from_ref(column))?;
+        let predicate = Predicate::new(state, filter, core::slice::from_ref(column))?;
         let covered =
             self.stored.table.covered_days(&column.reader.column.name).map_err(external)?;
-        let Some(years) = covered.map(|days| days.widened(12)) else {
+        let Some(covered_years) = covered.map(|days| days.widened(12)) else {
             return Ok(DayRange::ALL.into());
         };
 
         let reads_periods = filter.exists(|part| {
             Ok(matches!(part, Expr::ScalarFunction(call) if call.name().starts_with("period_")))
         })?;
-        if years.length() > DAYS_TRIED_MAX || column.data_type.is_string() && !reads_periods {
-            return column.reader.months(&test.codes(column)?).map_err(external);
+        let compares_text = column.data_type.is_string() && !reads_periods;
+        if covered_years.length() > DAYS_TRIED_MAX || compares_text {
+            // The filter cannot be tried on a calendar, so it is tried on the stored values.
+            return column.reader.months(&predicate.codes(column)?).map_err(external);
         }
 
-        let mut days: Vec<_> =
-            (years.first - 1..=years.last + 1).map(|day| DayRange::new(day, day)).collect();
+        // The filter is tried on each day of those years, and on one more day at each end.
+        let mut days: Vec<_> = (covered_years.first - 1..=covered_years.last + 1)
+            .map(|day| DayRange::new(day, day))
+            .collect();
         let calendar: ArrayRef = if column.data_type.is_numeric() {
             Arc::new(days.iter().map(|day| day.last_year()).collect::<Int64Array>())
         } else {
             Arc::new(days.iter().map(|day| i32::try_from(day.first).ok()).collect::<Date32Array>())
         };
 
-        let passes = test.passes(vec![cast(&calendar, &column.data_type)?])?;
+        let passes = predicate.passes(vec![cast(&calendar, &column.data_type)?])?;
         // The days at the ends stand for all time before and after.
         if let Some(earliest) = days.first_mut() {
             earliest.first = DayRange::ALL.first;
@@ -225,23 +265,25 @@ impl Scanned {
     }
 
     /// Warns about the odd cells that the query meets, unless it reads their texts too.
-    pub(super) fn about_odd_cells(&self, tally: &Tally) -> Result<Vec<Warning>> {
+    pub(super) fn odd_cell_warnings(&self, tally: &Tally) -> Result<Vec<Warning>> {
         let filtered = self.filters.iter().flat_map(Expr::column_refs).map(|column| &column.name);
-        let used: Vec<&String> = self.projected.iter().chain(filtered).collect();
+        let used_columns: Vec<&String> = self.projected.iter().chain(filtered).collect();
         let mut warnings = Vec::new();
-        for name in &used {
-            let companion = self
-                .stored
-                .column(&format!("{name}__text"))
-                .filter(|column| !used.contains(&&column.name));
-            let Some(field) = companion.and(self.stored.field(name)) else { continue };
-            let name = field.key();
-            let mut odd = self.stored.table.odd_rows(name).map_err(external)?;
-            if !tally.unjudged_columns.contains(name) {
-                odd.intersect(&self.rows);
+        for name in &used_columns {
+            // Only a column with odd cells has a companion, which has their texts.
+            let Some(companion) = self.stored.column(&format!("{name}__text")) else { continue };
+            let Some(field) = self.stored.field(name) else { continue };
+            if used_columns.contains(&&companion.name) {
+                continue;
             }
 
-            let count = odd.count();
+            let name = field.key();
+            let mut odd_rows = self.stored.table.odd_rows(name).map_err(external)?;
+            if !tally.unjudged_columns.contains(name) {
+                odd_rows.intersect(&self.rows);
+            }
+
+            let count = odd_rows.count();
             let swedish = format!(
                 "Celler i ”{name}” som har en annan typ är NULL (högst {count}). Texten finns i ”{name}__text”."
             );
@@ -258,13 +300,13 @@ impl Scanned {
 
 /// Returns the texts that a column must be one of (true) or none of (false), if a filter is that simple.
 fn named_values(filter: &Expr) -> Option<(Vec<String>, bool)> {
-    let text = |value: &Expr| Some(value.as_literal()?.try_as_str()??.to_owned());
+    let literal_text = |value: &Expr| Some(value.as_literal()?.try_as_str()??.to_owned());
     match filter {
         Expr::Not(inner) | Expr::IsNotTrue(inner) => {
             named_values(inner).map(|(names, are_wanted)| (names, !are_wanted))
         }
         Expr::InList(list) if list.expr.try_as_col().is_some() => {
-            Some((list.list.iter().map(text).collect::<Option<_>>()?, !list.negated))
+            Some((list.list.iter().map(literal_text).collect::<Option<_>>()?, !list.negated))
         }
         Expr::BinaryExpr(binary) if binary.op == Operator::Or => {
             let choices = split_binary(filter, Operator::Or).into_iter().map(named_values);
@@ -276,7 +318,7 @@ fn named_values(filter: &Expr) -> Option<(Vec<String>, bool)> {
             if matches!(binary.op, Operator::Eq | Operator::NotEq)
                 && binary.left.try_as_col().is_some() =>
         {
-            Some((vec![text(&binary.right)?], binary.op == Operator::Eq))
+            Some((vec![literal_text(&binary.right)?], binary.op == Operator::Eq))
         }
         _ => None,
     }

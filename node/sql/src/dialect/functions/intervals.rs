@@ -33,10 +33,10 @@ impl Interval {
                     seconds: (micros % DAY) as f64 / 1e6,
                 })
             }
-            ScalarValue::IntervalMonthDayNano(Some(own)) => Ok(Self {
-                months: own.months.into(),
-                days: own.days.into(),
-                seconds: own.nanoseconds as f64 / 1e9,
+            ScalarValue::IntervalMonthDayNano(Some(interval)) => Ok(Self {
+                months: interval.months.into(),
+                days: interval.days.into(),
+                seconds: interval.nanoseconds as f64 / 1e9,
             }),
             _ => plan_err!("an interval is expected"),
         }
@@ -45,21 +45,25 @@ impl Interval {
     /// Multiplies it. A fraction of a month becomes days, and one of a day becomes a time.
     #[expect(clippy::cast_possible_truncation, reason = "the ranges are checked")]
     fn times(self, factor: f64) -> Result<ScalarValue> {
-        let exact = |number: f64| {
+        let snap_to_integer = |number: f64| {
             if (number - number.round()).abs() < 1e-11 { number.round() } else { number }
         };
-        let months = exact(self.months * factor);
-        let days = exact(self.days * factor + months.fract() * 30.0);
+
+        // A fraction of a month becomes days, and one of a day becomes a time.
+        let months = snap_to_integer(self.months * factor);
+        let days = snap_to_integer(self.days * factor + months.fract() * 30.0);
         let seconds = self.seconds * factor + days.fract() * DAY_SECONDS;
-        if !(months.abs() < 2e9 && days.abs() < 2e9 && seconds.abs() < 9e9) {
+        // Months and days must fit in 32 bits, and nanoseconds in 64.
+        let is_in_range = months.abs() < 2e9 && days.abs() < 2e9 && seconds.abs() < 9e9;
+        if !is_in_range {
             return plan_err!("an interval is out of range");
         }
-        let own = IntervalMonthDayNano::new(
+        let interval = IntervalMonthDayNano::new(
             months as i32,
             days as i32,
             (seconds * 1e6).round() as i64 * 1_000,
         );
-        Ok(ScalarValue::IntervalMonthDayNano(Some(own)))
+        Ok(ScalarValue::IntervalMonthDayNano(Some(interval)))
     }
 }
 
@@ -84,6 +88,7 @@ pub(super) fn age(row: Row<'_>) -> Result<ScalarValue> {
         seconds: (later.time() - earlier.time()).as_seconds_f64(),
     };
 
+    // A negative field borrows from the next larger one.
     if age.seconds < 0.0 {
         age.seconds += DAY_SECONDS;
         age.days -= 1.0;
@@ -97,19 +102,21 @@ pub(super) fn age(row: Row<'_>) -> Result<ScalarValue> {
 
 /// Counts the boundaries of a unit from one timestamp to another, as DuckDB does.
 pub(super) fn date_diff(row: Row<'_>) -> Result<ScalarValue> {
+    let unit = row.text(0).to_lowercase();
     let times = [row.time(1)?, row.time(2)?];
     let months = times.map(month_of).map(i64::from);
     let seconds = times.map(|time| time.and_utc().timestamp());
-    let between = |[from, to]: [i64; 2], size| to.div_euclid(size) - from.div_euclid(size);
-    Ok(ScalarValue::from(match row.text(0).to_lowercase().trim_end_matches('s') {
-        "year" => between(months, 12),
-        "quarter" => between(months, 3),
-        "month" => between(months, 1),
-        "week" => between(seconds, 86_400) / 7,
-        "day" => between(seconds, 86_400),
-        "hour" => between(seconds, 3_600),
-        "minute" => between(seconds, 60),
-        "second" => between(seconds, 1),
+    let boundaries_crossed =
+        |[from, to]: [i64; 2], unit_size| to.div_euclid(unit_size) - from.div_euclid(unit_size);
+    Ok(ScalarValue::from(match unit.trim_end_matches('s') {
+        "year" => boundaries_crossed(months, 12),
+        "quarter" => boundaries_crossed(months, 3),
+        "month" => boundaries_crossed(months, 1),
+        "week" => boundaries_crossed(seconds, 86_400) / 7,
+        "day" => boundaries_crossed(seconds, 86_400),
+        "hour" => boundaries_crossed(seconds, 3_600),
+        "minute" => boundaries_crossed(seconds, 60),
+        "second" => boundaries_crossed(seconds, 1),
         other => {
             return Err(unsupported(
                 &format!("date_diff('{other:.20}', …)"),
@@ -124,7 +131,8 @@ pub(super) fn date_diff(row: Row<'_>) -> Result<ScalarValue> {
 pub(super) fn part(row: Row<'_>) -> Result<ScalarValue> {
     let Interval { months, days, seconds } = Interval::of(&row.0[1])?;
     let years = (months / 12.0).trunc();
-    Ok(ScalarValue::from(match row.text(0).to_lowercase().trim_end_matches('s') {
+    let unit = row.text(0).to_lowercase();
+    Ok(ScalarValue::from(match unit.trim_end_matches('s') {
         "year" => years,
         "month" => months % 12.0,
         "week" => (days / 7.0).trunc(),
@@ -134,6 +142,7 @@ pub(super) fn part(row: Row<'_>) -> Result<ScalarValue> {
         "second" => seconds % 60.0,
         "millisecond" => seconds % 60.0 * 1e3,
         "microsecond" => (seconds % 60.0 * 1e6).round(),
+        // As in PostgreSQL, a year has 365.25 days and a month has 30.
         "epoch" => (years * 365.25 + months % 12.0 * 30.0 + days) * DAY_SECONDS + seconds,
         other => {
             return Err(unsupported(
@@ -154,15 +163,17 @@ pub(super) fn text(row: Row<'_>) -> Result<ScalarValue> {
         counts.map(|(count, unit)| format!("{count} {unit}{}", plural(count))).collect();
 
     if seconds != 0.0 || parts.is_empty() {
-        let sign = if seconds < 0.0 { "-" } else { "" };
-        let minutes = (seconds.abs() / 60.0).trunc();
-        let time = format!(
-            "{sign}{:02}:{:02}:{:09.6}",
-            (minutes / 60.0).trunc(),
-            minutes % 60.0,
-            seconds.abs() % 60.0
-        );
-        parts.push(time.trim_end_matches('0').trim_end_matches('.').to_owned());
+        parts.push(clock_text(seconds));
     }
     Ok(parts.join(" ").into())
+}
+
+/// Writes seconds as `04:05:06`, with up to six decimals and without trailing zeros among them.
+fn clock_text(seconds: f64) -> String {
+    let sign = if seconds < 0.0 { "-" } else { "" };
+    let total_minutes = (seconds.abs() / 60.0).trunc();
+    let hours = (total_minutes / 60.0).trunc();
+    let text =
+        format!("{sign}{hours:02}:{:02}:{:09.6}", total_minutes % 60.0, seconds.abs() % 60.0);
+    text.trim_end_matches('0').trim_end_matches('.').to_owned()
 }
