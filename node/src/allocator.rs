@@ -34,10 +34,11 @@ pub fn tune_allocator() {
         return;
     }
     let mut arguments = env::args_os();
-    if let (Ok(program), Some(name)) = (env::current_exe(), arguments.next()) {
-        let mut again = Command::new(program);
-        again.arg0(name).args(arguments).env(PURGE_DELAY, PURGE_DELAY_MILLISECONDS);
-        // This returns only if it fails, and the node then runs with the default.
-        drop(again.exec());
-    }
+    let (Ok(program), Some(name)) = (env::current_exe(), arguments.next()) else { return };
+
+    // mimalloc reads its options before `main`, so the program is executed again with the variable set.
+    let mut command = Command::new(program);
+    command.arg0(name).args(arguments).env(PURGE_DELAY, PURGE_DELAY_MILLISECONDS);
+    // This returns only if it fails, and the node then runs with the default.
+    drop(command.exec());
 }

@@ -238,17 +238,16 @@ pub fn main_until(
 
     if let Some(Command::Host { what: HostCommand::Setup(step) }) = &arguments.command {
         // These steps concern no node, so the default node's settings must not stop them.
-        return print(step.run());
+        return print_result(step.run());
     }
 
-    let full = match load_settings(arguments.config.as_deref(), &arguments.flags) {
+    let full_config = match load_settings(arguments.config.as_deref(), &arguments.flags) {
         Ok(config) => config,
         Err(error) => return refuse_settings(&arguments, &error),
     };
-    let config = &full.base;
-    if !arguments.command.as_ref().is_some_and(Command::only_reads)
-        && is_of_another_user(&config.data)
-    {
+    let config = &full_config.base;
+    let may_write = !arguments.command.as_ref().is_some_and(Command::only_reads);
+    if may_write && is_root_in_another_users_folder(&config.data) {
         let data = config.data.display();
         let error = format!("cannot run as root: the data folder {data} belongs to another user");
         return fail(EXIT_USAGE, &error, &[HINT_OWNER]);
@@ -260,34 +259,47 @@ pub fn main_until(
     {
         drop(writeln!(io::stderr(), "warning: {warning}"));
     }
+    run_command(program, arguments, full_config, stop)
+}
+
+/// Runs the subcommand, or the node if there is none.
+fn run_command(
+    program: Program,
+    arguments: Arguments,
+    full_config: FullConfig,
+    stop: &CancellationToken,
+) -> ExitCode {
+    let config = &full_config.base;
 
     match arguments.command {
         Some(Command::Man { folder }) => {
-            print(offline_commands::manual(Arguments::command(), &folder))
+            print_result(offline_commands::manual(Arguments::command(), &folder))
         }
         Some(Command::Completions { shell }) => {
             clap_complete::generate(shell, &mut Arguments::command(), "delad", &mut io::stdout());
             ExitCode::SUCCESS
         }
-        Some(Command::Host { .. }) => write_out(&host::status_row(config)),
-        Some(Command::Init) => print(offline_commands::init(config)),
-        Some(Command::SignInLink) => {
-            print(sign_in_link::link(&full, &backup::address_of(config)).map(|link| link + "\n"))
-        }
-        Some(Command::Config { check: true }) => check_config(&full),
-        Some(Command::Config { check: false }) => print_config(&full),
-        Some(Command::Card) => print(offline_commands::card(config)),
-        Some(Command::Found(found)) => print(offline_commands::found(config, &found)),
-        Some(Command::Join(join)) => print(offline_commands::join(config, &join.invitation)),
+        Some(Command::Host { .. }) => write_stdout(&host::status_row(config)),
+        Some(Command::Init) => print_result(offline_commands::init(config)),
+        Some(Command::SignInLink) => print_result(
+            sign_in_link::link(&full_config, &backup::address_of(config)).map(|link| link + "\n"),
+        ),
+        Some(Command::Config { check: true }) => check_config(&full_config),
+        Some(Command::Config { check: false }) => print_config(&full_config),
+        Some(Command::Card) => print_result(offline_commands::card(config)),
+        Some(Command::Found(found)) => print_result(offline_commands::found(config, &found)),
+        Some(Command::Join(join)) => print_result(offline_commands::join(config, &join.invitation)),
         Some(Command::Backup(args)) => {
             let places = config::places(arguments.config.as_deref(), &arguments.flags);
-            back_up(program, &full, places.ok().map(|(_, file)| file), &args)
+            back_up(program, &full_config, places.ok().map(|(_, file)| file), &args)
         }
         Some(Command::Restore(args)) => print_outcome(backup::restore(config, &args)),
-        Some(Command::WentBack) => print(offline_commands::went_back(config)),
-        Some(Command::Compact) => print(offline_commands::compact(config)),
-        Some(Command::Keys { what }) => print(keys::run(config, what.as_ref())),
-        Some(Command::Recovery { what }) => print(recovery::run(config, &arguments.flags, &what)),
+        Some(Command::WentBack) => print_result(offline_commands::went_back(config)),
+        Some(Command::Compact) => print_result(offline_commands::compact(config)),
+        Some(Command::Keys { what }) => print_result(keys::run(config, what.as_ref())),
+        Some(Command::Recovery { what }) => {
+            print_result(recovery::run(config, &arguments.flags, &what))
+        }
         None if arguments.expect_agency && !Identity::exists(&config.data) => {
             let error = format!("there is no agency in {}", config.data.display());
             let hints = ["check that its disk is mounted, or create an agency with `delad init`"];
@@ -296,21 +308,22 @@ pub fn main_until(
         None => {
             let beginning = if arguments.begin_anew { Beginning::Anew } else { Beginning::Usual };
             let settings = Settings { file: arguments.config, flags: arguments.flags };
-            run(program, full, &settings, beginning, stop)
+            run_node(program, full_config, &settings, beginning, stop)
         }
     }
 }
 
 fn back_up(
     program: Program,
-    full: &FullConfig,
+    full_config: &FullConfig,
     settings: Option<PathBuf>,
     args: &BackupArgs,
 ) -> ExitCode {
     if args.verify {
         // Damage is recorded in the data folder, unless root would leave a file there that the node
         // cannot read.
-        let data = Some(full.base.data.as_path()).filter(|data| !is_of_another_user(data));
+        let data = full_config.base.data.as_path();
+        let data = if is_root_in_another_users_folder(data) { None } else { Some(data) };
         return print_outcome(backup::verify(&args.file, data));
     }
 
@@ -319,8 +332,8 @@ fn back_up(
     }
     raise_file_limit();
     let settings = settings.filter(|file| file.is_file());
-    let surroundings = backup::Surroundings { settings, files: full.outside_files() };
-    print(backup::backup(Some(program), &full.base, &surroundings, args))
+    let surroundings = backup::Surroundings { settings, files: full_config.outside_files() };
+    print_result(backup::backup(Some(program), &full_config.base, &surroundings, args))
 }
 
 /// Loads the settings that apply to the data folder, which for a rehearsal are not all that are set.
@@ -360,7 +373,7 @@ impl Settings {
 
 /// Returns whether this process runs as root on another user's data folder. It would leave files
 /// there that the node cannot read.
-fn is_of_another_user(data: &Path) -> bool {
+fn is_root_in_another_users_folder(data: &Path) -> bool {
     geteuid().is_root() && std::fs::metadata(data).is_ok_and(|folder| folder.uid() != 0)
 }
 
@@ -401,45 +414,45 @@ fn check_config(config: &FullConfig) -> ExitCode {
         }
         Err(error) => return fail(EXIT_USAGE, &error, &[]),
     }
-    write_out("the settings are valid\n")
+    write_stdout("the settings are valid\n")
 }
 
 fn print_config(config: &FullConfig) -> ExitCode {
     match toml::to_string(config) {
-        Ok(text) => write_out(&text),
+        Ok(text) => write_stdout(&text),
         Err(error) => fail(1, &error, &[]),
     }
 }
 
 /// Prints a subcommand's output or error, and returns the exit code.
-fn print(result: Result<String, impl core::fmt::Display>) -> ExitCode {
+fn print_result(result: Result<String, impl core::fmt::Display>) -> ExitCode {
     match result {
-        Ok(text) => write_out(&text),
+        Ok(text) => write_stdout(&text),
         Err(error) => fail(EXIT_USAGE, &error, &[]),
     }
 }
 
-/// Like [`print`], for a command that has read a backup. Damage gives the exit code 1.
+/// Like [`print_result`], for a command that has read a backup. Damage gives the exit code 1.
 fn print_outcome(result: Result<backup::Outcome, impl core::fmt::Display>) -> ExitCode {
     let outcome = match result {
         Ok(outcome) => outcome,
         Err(error) => return fail(EXIT_USAGE, &error, &[]),
     };
-    let code = write_out(&outcome.text);
+    let code = write_stdout(&outcome.text);
     match outcome.failure {
         Some(failure) => fail(1, &failure, &["use an earlier backup, or make a new one"]),
         None => code,
     }
 }
 
-fn write_out(text: &str) -> ExitCode {
+fn write_stdout(text: &str) -> ExitCode {
     match std::io::stdout().write_all(text.as_bytes()) {
         Err(error) if error.kind() != io::ErrorKind::BrokenPipe => fail(1, &error, &[]),
         _ => ExitCode::SUCCESS,
     }
 }
 
-fn run(
+fn run_node(
     program: Program,
     config: FullConfig,
     settings: &Settings,
@@ -488,41 +501,42 @@ async fn run_with_restarts(
     mut beginning: Beginning,
     stop: &CancellationToken,
 ) -> Result<(), StartError> {
-    let mut stopping = core::pin::pin!(stop_signal());
+    let mut stop_requested = core::pin::pin!(stop_signal());
     let supervisor = Supervisor::from_environment();
     let mut hangup = signal(RELOAD_SIGNAL).ok();
 
     let mut node = start_first(program, &config, beginning, &supervisor)?;
-    let data = DataFolder::new(&config.base.data);
-    data.note_reload(true);
-    let mut former = None;
+    let data_folder = DataFolder::new(&config.base.data);
+    data_folder.note_reload(true);
+    // The settings to return to if the node cannot start with reloaded ones.
+    let mut config_before_reload = None;
     node.greet(config.base.log_format);
     offer_sign_in(&node, &config);
 
     loop {
         let mut handover = None;
         supervisor.ready(&node);
-        let mut moving = core::pin::pin!(node.moves());
-        let mut following = core::pin::pin!(supervisor.follow(&node));
+        let mut move_requested = core::pin::pin!(node.moves());
+        let mut supervising = core::pin::pin!(supervisor.follow(&node));
 
-        let begins_anew = loop {
+        let should_restart = loop {
             tokio::select! {
-                () = &mut stopping => {
+                () = &mut stop_requested => {
                     supervisor.stopping();
                     break false;
                 }
                 () = stop.cancelled() => break false,
-                () = &mut moving => {
+                () = &mut move_requested => {
                     handover = node.handover();
                     break true;
                 }
                 () = node.ended() => break false,
-                never = &mut following => match never {},
+                never = &mut supervising => match never {},
                 () = reload_requested(hangup.as_mut()) => {
                     let new = settings.reload(&config);
-                    data.note_reload(new.is_some());
+                    data_folder.note_reload(new.is_some());
                     if let Some(new) = new {
-                        former = Some(core::mem::replace(&mut config, new));
+                        config_before_reload = Some(core::mem::replace(&mut config, new));
                         break true;
                     }
                 }
@@ -533,12 +547,12 @@ async fn run_with_restarts(
             // Keep the port that the system chose, so that clients find the restarted node.
             config.base.http = node.http();
         }
-        tracing::info!(begins_anew, "stopping");
+        tracing::info!(begins_anew = should_restart, "stopping");
         match node.stop().await {
             Ok(ExitReason::SetBack) => {
                 tracing::warn!("the data folder or the clock was set back; restarting the node");
             }
-            Ok(ExitReason::Stopped) if begins_anew => {}
+            Ok(ExitReason::Stopped) if should_restart => {}
             Ok(ExitReason::Stopped) => return Ok(()),
             Err(error) if error.is_full_disk() => tracing::error!("{error}; restarting the node"),
             Err(error) => return Err(error),
@@ -547,13 +561,13 @@ async fn run_with_restarts(
         beginning = Beginning::Usual;
         let restarted = restart(program, &config, beginning, &supervisor, handover);
         node = tokio::select! {
-            () = &mut stopping => return Ok(()),
+            () = &mut stop_requested => return Ok(()),
             () = stop.cancelled() => return Ok(()),
-            node = restarted => match (node, former.take()) {
-                (Err(error), Some(before)) => {
+            node = restarted => match (node, config_before_reload.take()) {
+                (Err(error), Some(previous_config)) => {
                     tracing::error!(%error, "the new settings failed; using the previous ones");
-                    data.note_reload(false);
-                    config = before;
+                    data_folder.note_reload(false);
+                    config = previous_config;
                     restart(program, &config, beginning, &supervisor, None).await?
                 }
                 (node, _) => node?,

@@ -72,7 +72,7 @@ pub(crate) mod rehearsal;
 mod wiring;
 
 pub use error::StartError;
-use error::system;
+use error::system_error;
 pub(crate) use handover::Handover;
 use listener::Listener;
 use wiring::Wiring;
@@ -107,8 +107,8 @@ pub struct Node {
     commands: mpsc::Sender<Command>,
     server: JoinHandle<io::Result<()>>,
     indexer: Indexer,
-    place: SwitchSettings,
-    counting: UsageCounter,
+    switch_settings: SwitchSettings,
+    usage_counter: UsageCounter,
     is_named: bool,
     handover: Option<Handover>,
 }
@@ -140,7 +140,7 @@ impl Node {
         program: Program,
         full: &FullConfig,
         beginning: Beginning,
-        before: Option<&Handover>,
+        earlier: Option<&Handover>,
     ) -> Result<Self, StartError> {
         let outbound = full.outbound()?;
         let room = full.replicas()?;
@@ -148,19 +148,19 @@ impl Node {
         let oidc = full.oidc()?;
 
         // Bind first: this fails most often, and a failed start should not create an agency.
-        let listener = before.map_or_else(|| Listener::bind(full.endpoint()), Handover::resume)?;
+        let listener = earlier.map_or_else(|| Listener::bind(full.endpoint()), Handover::resume)?;
         let endpoint = listener.endpoint()?;
         let address = endpoint.tcp_address().unwrap_or(full.base.http);
-        let jobs = full.job_access()?;
+        let job_access = full.job_access()?;
         let mailer = full.mailer(address)?;
         let FullConfig { hub, listing, base: config, .. } = full.clone();
 
-        let OpenedCatalogue { starting, reader, settings, opening, mut replica } =
+        let OpenedCatalogue { startup_identity, reader, settings, opening, mut replica } =
             open_catalogue(program, &config, &endpoint, beginning)?;
-        let StartupIdentity { identity, home, .. } = starting;
+        let StartupIdentity { identity, home, .. } = startup_identity;
         let agency = identity.agency.id();
 
-        let (mut network, caller) = start_network(settings, &config, hub, &outbound)?;
+        let (mut network, inbound) = start_network(settings, &config, hub, &outbound)?;
         replica.introduce_as(network.node_id());
         let keys = apply_for_membership(&mut replica, council_keys(&config, &identity), &reader)?;
         let (status, live) = watch::channel(initial_status(&replica, &reader, &network, &opening)?);
@@ -173,27 +173,28 @@ impl Node {
         let stop = tasks.token();
         let on_failure = tasks.token().drop_guard();
         let wiring = Wiring { config: &config, outbound: &outbound, tasks: &tasks };
-        let place = SwitchSettings::new(&config, &home);
+        let switch_settings = SwitchSettings::new(&config, &home);
 
         tasks.spawn("daily statistics", daily::follow(index.clone(), history, stop.clone()));
-        let council = wiring.open_council(&index, &commands, keys, &place)?;
+        let council = wiring.open_council(&index, &commands, keys, &switch_settings)?;
         let details = OwnDetails::open(&config, site.clone(), council.clone());
-        let (publisher, copies, replicas) =
+        let (publisher, cache, replicas) =
             file_services::start(program, full, room, &index, &mut network, &commands, &tasks)?;
         wiring.start_link_checker(&links, &index, &publisher)?;
         wiring.start_courier(&index);
 
-        let counting = UsageCounter::start_in(&config, publisher.clone(), &tasks);
+        let usage_counter = UsageCounter::start_in(&config, publisher.clone(), &tasks);
         let scheduler = wiring.start_scheduler(publisher.clone(), agency)?;
         let withdrawals = wiring.open_withdrawals(publisher.clone());
-        let access = access(full, &identity, address)?;
+        let access = build_access(full, &identity, address)?;
 
         let app = App::new(index, publisher, access, Metrics::new(), stop.clone()).with_oidc(oidc);
-        let app = app.with_inbound_peers(caller).with_scheduler(scheduler).with_council(council);
-        let app = app.with_withdrawals(withdrawals).with_file_cache(copies).with_replicas(replicas);
-        let app = app.with_links(links).with_usage_counter(counting.clone()).with_site(site);
-        let app = wiring.complete(with_settings(app, full, mailer), &details, (jobs, program))?;
-        let (server, handover) = handover::serve(listener, app, before, live.clone(), &stop)?;
+        let app = app.with_inbound_peers(inbound).with_scheduler(scheduler).with_council(council);
+        let app = app.with_withdrawals(withdrawals).with_file_cache(cache).with_replicas(replicas);
+        let app = app.with_links(links).with_usage_counter(usage_counter.clone()).with_site(site);
+        let app = with_settings(app, full, mailer);
+        let app = wiring.complete(app, &details, job_access, program)?;
+        let (server, handover) = handover::serve(listener, app, earlier, live.clone(), &stop)?;
 
         let search = indexer.notifier();
         let disk = Disk::of(&config.data);
@@ -217,8 +218,8 @@ impl Node {
             commands,
             server,
             indexer,
-            place,
-            counting: counting.unwrap_or_default(),
+            switch_settings,
+            usage_counter: usage_counter.unwrap_or_default(),
             is_named: details.is_named(),
             handover: Some(handover),
         })
@@ -290,8 +291,8 @@ impl Node {
 
     /// Waits until a move to another federation is requested. The move happens at the next start.
     pub fn moves(&self) -> impl Future<Output = ()> + use<> {
-        let place = self.place.clone();
-        async move { place.left().await }
+        let switch_settings = self.switch_settings.clone();
+        async move { switch_settings.left().await }
     }
 
     /// Stops the node. Waits for the driver, which disconnects the peers and flushes the store,
@@ -303,12 +304,12 @@ impl Node {
         self.ended().await;
         let served = self.server.await;
         self.tasks.shut_down().await;
-        self.counting.keep();
+        self.usage_counter.keep();
         self.indexer.stop();
-        let ending = self.driver_ended.unwrap_or(Ok(ExitReason::Stopped))?;
+        let exit_reason = self.driver_ended.unwrap_or(Ok(ExitReason::Stopped))?;
         match served {
             Ok(Err(source)) => Err(StartError::System { what: "serving HTTP".to_owned(), source }),
-            Ok(Ok(())) | Err(_) => Ok(ending),
+            Ok(Ok(())) | Err(_) => Ok(exit_reason),
         }
     }
 }
@@ -362,7 +363,7 @@ fn record_address(data: &Path, address: &HttpEndpoint) {
 }
 
 /// Builds the access control for the HTTP server.
-fn access(
+fn build_access(
     full: &FullConfig,
     identity: &Identity,
     address: SocketAddr,
@@ -371,23 +372,32 @@ fn access(
     // Peers that dial a WebSocket address send its host name.
     let origins =
         config.external_addresses.iter().filter_map(|external| dela_p2p::web_origin(external));
-    let dialled = origins.filter_map(|origin| {
+    let websocket_hosts = origins.filter_map(|origin| {
         let authority = origin.strip_prefix("https://")?;
         authority.split(':').next().map(str::to_owned)
     });
-    let hosts =
-        config.hosts.iter().cloned().chain(dialled).chain([address.ip().to_string()]).collect();
+    let hosts = config
+        .hosts
+        .iter()
+        .cloned()
+        .chain(websocket_hosts)
+        .chain([address.ip().to_string()])
+        .collect();
 
     let access = Access::new(&identity.token, identity.token_file.clone(), hosts);
-    let trace = AuditLog::open(&config.data).map_err(system("opening the audit log"))?;
-    let access = access.shared_by(Tokens::open(&config.data)?, trace);
-    let staff = full.staff_networks()?.map(|listed| StaffNetworks::new(listed, address.ip()));
-    Ok(access.at_public_url(config.public_url.clone()).behind(config.proxies()?).confined_to(staff))
+    let audit_log = AuditLog::open(&config.data).map_err(system_error("opening the audit log"))?;
+    let access = access.shared_by(Tokens::open(&config.data)?, audit_log);
+    let staff_networks =
+        full.staff_networks()?.map(|listed| StaffNetworks::new(listed, address.ip()));
+    Ok(access
+        .at_public_url(config.public_url.clone())
+        .behind(config.proxies()?)
+        .confined_to(staff_networks))
 }
 
 /// The parts of a node that are opened before its network starts.
 struct OpenedCatalogue {
-    starting: StartupIdentity,
+    startup_identity: StartupIdentity,
     reader: Reader,
     settings: NetworkConfig,
     opening: StartupPublication,
@@ -401,17 +411,18 @@ fn open_catalogue(
     endpoint: &HttpEndpoint,
     beginning: Beginning,
 ) -> Result<OpenedCatalogue, StartError> {
-    let starting = begin(config)?;
-    let mut store = open_store(program, config, starting.home.federation.id())?;
+    let startup_identity = load_startup_identity(config)?;
+    let mut store = open_store(program, config, startup_identity.home.federation.id())?;
     record_address(&config.data, endpoint);
     let reader = store.reader();
-    let settings = network_config(config, &starting.identity, &starting.home)?;
+    let settings = network_config(config, &startup_identity.identity, &startup_identity.home)?;
 
     let (mut opening, beginning) =
-        first_publication::prepare(config, &starting, &settings, &mut store, beginning)?;
-    let mut replica = open_replica(config, store, &starting, &opening, &settings, beginning)?;
+        first_publication::prepare(config, &startup_identity, &settings, &mut store, beginning)?;
+    let mut replica =
+        open_replica(config, store, &startup_identity, &opening, &settings, beginning)?;
     opening.publish(&mut replica, &reader, now())?;
-    Ok(OpenedCatalogue { starting, reader, settings, opening, replica })
+    Ok(OpenedCatalogue { startup_identity, reader, settings, opening, replica })
 }
 
 /// The identity and the federation with which a node starts.
@@ -424,13 +435,13 @@ struct StartupIdentity {
 
 /// Carries out a scheduled move, and loads the identity and the federation, creating any that is
 /// missing.
-fn begin(config: &Config) -> Result<StartupIdentity, StartError> {
+fn load_startup_identity(config: &Config) -> Result<StartupIdentity, StartError> {
     Disk::of(&config.data).make_room();
     moving::carry_out(&config.data)?;
     // Reading the flag also stops a node whose flag is damaged.
     let flag =
         went_back::WentBack::read(&config.data).and_then(|_| went_back::migrate(&config.data));
-    flag.map_err(system("reading what waits after a restore"))?;
+    flag.map_err(system_error("reading what waits after a restore"))?;
 
     let has_peers = !config.peers.is_empty();
     let home = CurrentFederation::settled(&config.data, config.federation.as_deref(), has_peers)?;
@@ -447,11 +458,12 @@ fn begin(config: &Config) -> Result<StartupIdentity, StartError> {
 
 /// Records where the data folder is now, so that a copy of it will know that it is one.
 fn record_provenance(data: &Path) -> Result<Provenance, StartError> {
-    let provenance = Provenance::read(data).map_err(system("reading the folder's provenance"))?;
+    let provenance =
+        Provenance::read(data).map_err(system_error("reading the folder's provenance"))?;
     match provenance.write(data) {
         // A full disk must not keep the node from starting. It is reported as a problem of its own.
         Err(error) if error.kind() == io::ErrorKind::StorageFull => {}
-        written => written.map_err(system("recording the folder's provenance"))?,
+        written => written.map_err(system_error("recording the folder's provenance"))?,
     }
     Ok(provenance)
 }
@@ -502,7 +514,7 @@ impl ReadSide {
         live: &watch::Receiver<DriverStatus>,
     ) -> Result<Self, StartError> {
         import_old_stores(&config.data, reader.removals().of(&own).as_deref())
-            .map_err(system("importing the data folder of an earlier release"))?;
+            .map_err(system_error("importing the data folder of an earlier release"))?;
 
         // Some damage makes the engine panic. `open` catches that, and the index is rebuilt.
         let search =
@@ -511,7 +523,7 @@ impl ReadSide {
         let indexer = Indexer::start(SearchSource::new(reader.clone()), &search)?;
         let history = History::open(&config.data.join(data_folder::HISTORY));
         let links = Links::open(&config.data.join(data_folder::LINKS), config.link_bytes)
-            .map_err(system("opening the link checker's data"))?
+            .map_err(system_error("opening the link checker's data"))?
             .with_listing_budget(listing);
         let index = Index::new(IndexParts {
             own,
@@ -560,12 +572,12 @@ fn start_network(
     // The peers that are not in the settings came from an invitation.
     let mut invited = settings.peers.clone();
     invited.retain(|peer| !config.peers.contains(peer));
-    let (mut network, caller) = Network::start_with_policy(settings, outbound.peers())?;
+    let (mut network, inbound_peers) = Network::start_with_policy(settings, outbound.peers())?;
     network.use_for_bootstrap(&invited);
     if hub.decline {
         network.decline_hub_role();
     }
-    Ok((network, caller))
+    Ok((network, inbound_peers))
 }
 
 fn network_config(
@@ -646,7 +658,7 @@ fn start_driver(
             // The `Node` may have been dropped.
             drop(sender.send(ended));
         })
-        .map_err(system("starting the driver thread"))?;
+        .map_err(system_error("starting the driver thread"))?;
     Ok(receiver)
 }
 
@@ -662,20 +674,10 @@ fn open_replica(
     let mut replica =
         Replica::open(store, home.federation.federation(), Some(own), seed()?, now())?;
     let retired = retired_keys::read(&config.data, &identity.agency, replica.federation().id())
-        .map_err(system("reading the positions of the retired keys"))?;
+        .map_err(system_error("reading the positions of the retired keys"))?;
     replica.set_retired_keys(retired)?;
 
-    let mut policy = policy::of_replica(&policy::read(&config.data)?);
-    if !replica.federation().is_open() && policy.allowed.take().is_some() {
-        // The allowlist is left over from an open federation.
-        tracing::warn!("ignoring the list of allowed agencies: the council decides membership");
-    }
-    match replica.set_policy(policy, now()) {
-        // There are no peers yet, so the outputs can be dropped.
-        Ok(_) => {}
-        Err(PolicyError::Store(error)) => return Err(error.into()),
-        Err(error) => tracing::warn!(%error, "cannot apply this node's policy"),
-    }
+    apply_policy(&mut replica, &config.data)?;
 
     // The node has just moved to a federation without bootstrap peers, in which this folder has
     // published nothing.
@@ -683,7 +685,8 @@ fn open_replica(
     let is_first = has_founded && is_alone(replica.federation(), &identity.agency.id());
     // Another node may have more of the agency's catalogue, so a peer must confirm it. After a
     // move, these keys may have published here before, from another folder.
-    if (*has_published || opening.has_moved()) && network.knows_others() && !is_first {
+    let may_have_published = *has_published || opening.has_moved();
+    if may_have_published && network.knows_others() && !is_first {
         replica.confirm();
     }
 
@@ -696,21 +699,49 @@ fn open_replica(
     }
 
     if beginning == Beginning::Anew {
-        if replica.is_recovering() && !config.data.join(data_folder::RESTORED_RECORDS).exists() {
-            RestorePoint::record(&config.data, dela_protocol::time::Timestamp::default())
-                .map_err(system("recording the reset of the catalogue"))?;
-        }
-        if replica.recovery().is_some() && network.knows_others() {
-            atomic_file::replace(&config.data.join(data_folder::PEERS_GONE), &[])
-                .map_err(system("recording that the other nodes are gone"))?;
-        }
-        replica.begin_anew()?;
+        reset_catalogue(&mut replica, &config.data, network)?;
     }
 
     if *provenance == Provenance::Held {
         replica.pause_signing();
     }
     Ok(replica)
+}
+
+/// Gives the replica the operator's policy.
+fn apply_policy(replica: &mut Replica<SledStore>, data: &Path) -> Result<(), StartError> {
+    let mut policy = policy::of_replica(&policy::read(data)?);
+    if !replica.federation().is_open() && policy.allowed.take().is_some() {
+        // The allowlist is left over from an open federation.
+        tracing::warn!("ignoring the list of allowed agencies: the council decides membership");
+    }
+    match replica.set_policy(policy, now()) {
+        // There are no peers yet, so the outputs can be dropped.
+        Ok(_) => {}
+        Err(PolicyError::Store(error)) => return Err(error.into()),
+        Err(error) => tracing::warn!(%error, "cannot apply this node's policy"),
+    }
+    Ok(())
+}
+
+/// Continues with the records that the node has, and notes in the data folder what that gives up.
+fn reset_catalogue(
+    replica: &mut Replica<SledStore>,
+    data: &Path,
+    network: &NetworkConfig,
+) -> Result<(), StartError> {
+    let has_backup = || data.join(data_folder::RESTORED_RECORDS).exists();
+    if replica.is_recovering() && !has_backup() {
+        // The earliest time makes every earlier backup count as newer, so that none is overwritten.
+        RestorePoint::record(data, dela_protocol::time::Timestamp::default())
+            .map_err(system_error("recording the reset of the catalogue"))?;
+    }
+    if replica.recovery().is_some() && network.knows_others() {
+        atomic_file::replace(&data.join(data_folder::PEERS_GONE), &[])
+            .map_err(system_error("recording that the other nodes are gone"))?;
+    }
+    replica.begin_anew()?;
+    Ok(())
 }
 
 /// Returns whether the data folder is known to be a snapshot that nobody has checked yet.

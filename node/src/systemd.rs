@@ -58,14 +58,16 @@ impl Supervisor {
     /// Periodically sends the status and a watchdog ping, for as long as the driver loop responds.
     /// Never completes, because the node itself reports why its loop ended.
     pub(crate) fn follow<'a>(&'a self, node: &Node) -> impl Future<Output = Infallible> + use<'a> {
-        let every = self.watchdog.map_or(STATUS_INTERVAL, |watchdog| watchdog / 3);
+        let ping_interval = self.watchdog.map_or(STATUS_INTERVAL, |watchdog| watchdog / 3);
         let commands = node.commands();
         let url = node.endpoint().url();
         let live = node.live();
         async move {
             while self.socket.is_some() {
-                tokio::time::sleep(every.min(STATUS_INTERVAL)).await;
-                if request(&commands, |reply| Command::Turn { reply }).await.is_none() {
+                tokio::time::sleep(ping_interval.min(STATUS_INTERVAL)).await;
+                // A reply proves that the driver loop still responds.
+                let reply = request(&commands, |reply| Command::Turn { reply }).await;
+                if reply.is_none() {
                     break;
                 }
                 self.report_status(&status_line(&url, &live));

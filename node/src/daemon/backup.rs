@@ -192,7 +192,7 @@ pub(super) fn backup(
         return forget(data, &args.file);
     }
 
-    let made = make(program, config, surroundings, args);
+    let made = make_backup(program, config, surroundings, args);
     if let Err(error) = &made {
         note_failure(data, args, &error.to_string());
     }
@@ -204,7 +204,7 @@ fn forget(data: &Path, path: &Path) -> Result<String, BackupError> {
     if !destination.is_known() {
         return Err(BackupError::UnknownDestination(path.to_owned()));
     }
-    destination.forget(data).map_err(at(data))?;
+    destination.forget(data).map_err(file_error(data))?;
     Ok(format!("backups to {} are no longer expected\n", path.display()))
 }
 
@@ -218,7 +218,7 @@ pub(super) fn note_failure(data: &Path, args: &BackupArgs, error: &str) {
     drop(dela_os::disk::with_reserve(data, save));
 }
 
-fn make(
+fn make_backup(
     program: Option<Program>,
     config: &Config,
     surroundings: &Surroundings,
@@ -230,47 +230,48 @@ fn make(
     let label = BackupMetadata::new(keys.agency.id(), surroundings);
     let settings = surroundings.settings.as_deref();
 
-    let mut folder = Generations::open(args, &label)?;
-    let target = target_of(folder.as_ref(), args)?;
+    let mut generations = Generations::open(args, &label)?;
+    let target = target_archive(generations.as_ref(), args)?;
     let target = target.as_deref();
     let replaced = backup_to_replace(target, data, agency)?;
 
-    let newest = folder.as_ref().and_then(Generations::newest).map(Path::to_owned);
+    let newest = generations.as_ref().and_then(Generations::newest).map(Path::to_owned);
     let earlier = replaced.or(newest.as_deref());
+    // A backup without usable keys or records must not take the place of an earlier one.
     if let (Some(why), Some(path)) = (&keys.fault, earlier) {
         return Err(BackupError::WouldLoseKeys { path: path.to_owned(), why: why.clone() });
     }
 
     let preferred = [data.as_path()].into_iter().chain(target.map(atomic_file::folder_of));
     let scratch = receipts::scratch_folders(preferred);
-    let (exported, snapshot) =
-        capture(program, config, &keys, settings.is_some(), &scratch).map_err(at(data))?;
+    let exported = export_and_snapshot(program, config, &keys, settings.is_some(), &scratch);
+    let (exported, snapshot) = exported.map_err(file_error(data))?;
     if let (Err(why), Some(path)) = (&exported.records, earlier) {
         return Err(BackupError::WouldLoseRecords { path: path.to_owned(), why: why.clone() });
     }
 
     let records = exported.records.as_ref().ok();
-    let read = match records {
-        Some(file) => BackupRecords::read(file, agency).map_err(at(data))?,
+    let parsed_records = match records {
+        Some(file) => BackupRecords::read(file, agency).map_err(file_error(data))?,
         None => BackupRecords::default(),
     };
     if let Some(path) = replaced {
-        overwrite::check_records(path, &read, agency)?;
+        overwrite::check_records(path, &parsed_records, agency)?;
     }
-    let supersedes = |path: &Path| overwrite::check_all(path, data, &read, agency);
-    let removals = dela_store::Removals::peek(data, &agency.id()).map_err(at(data))?;
-    let editions = read.editions_without(removals.as_ref());
+    let supersedes = |path: &Path| overwrite::check_all(path, data, &parsed_records, agency);
+    let removals = dela_store::Removals::peek(data, &agency.id()).map_err(file_error(data))?;
+    let editions = parsed_records.editions_without(removals.as_ref());
 
     let mut receipt = BackupReceipt::new(data, agency, label.made_at).every(args.every);
-    if let Some(folder) = &mut folder {
-        folder.set_aside(&supersedes, &mut receipt);
+    if let Some(generations) = &mut generations {
+        generations.set_aside(&supersedes, &mut receipt);
     }
     if let Some(file) = target {
         // The copy of the receipt in the backup then tells a restored node where that backup is.
-        receipt.note_kept(file, label.made_at, folder.is_none().then_some(1));
+        receipt.note_kept(file, label.made_at, generations.is_none().then_some(1));
     }
 
-    let parts = BackupContents {
+    let contents = BackupContents {
         data,
         settings,
         label: &label,
@@ -284,21 +285,22 @@ fn make(
         is_uncompressed: !args.command.is_empty(),
     };
 
-    if let Some(folder) = &folder {
-        folder.make_room(parts.bytes(), data, &supersedes)?;
+    if let Some(generations) = &generations {
+        generations.make_room(contents.bytes(), data, &supersedes)?;
     }
-    let mut warnings = write(&parts, target, args)?;
+    let mut warnings = write_backup(&contents, target, args)?;
+    // An incomplete backup is kept, but counts as a failure.
     exported.records.map_err(BackupError::WithoutRecords)?;
     if let Some(why) = &keys.fault {
         return Err(BackupError::WithoutKeys(why.clone()));
     }
 
-    if removals.is_some_and(|removals| read.has_personal_data(&removals)) {
+    if removals.is_some_and(|removals| parsed_records.has_personal_data(&removals)) {
         warnings += UNPUBLISHED_REMOVAL;
     }
     warnings += &passphrase_warnings(config, args);
-    if let Some(folder) = &folder {
-        warnings += &folder.prune(data, &supersedes, &mut receipt)?;
+    if let Some(generations) = &generations {
+        warnings += &generations.prune(data, &supersedes, &mut receipt)?;
     }
     warnings += &save_receipt(receipt, data, label.made_at, args);
 
@@ -308,19 +310,20 @@ fn make(
 }
 
 /// Writes the backup to the archive `target`, to the command or to stdout. Returns the warnings.
-fn write(
-    parts: &BackupContents<'_>,
+fn write_backup(
+    contents: &BackupContents<'_>,
     target: Option<&Path>,
     args: &BackupArgs,
 ) -> Result<String, BackupError> {
     if let Some(file) = target {
-        return parts.write_file(file);
+        return contents.write_file(file);
     }
     if let [program, arguments @ ..] = args.command.as_slice() {
-        return command::hand_over(parts, &args.file, program, arguments);
+        return command::hand_over(contents, &args.file, program, arguments);
     }
-    let (mut stdout, warnings) = parts.write(io::stdout().lock()).map_err(at(&args.file))?;
-    stdout.flush().map_err(at(&args.file))?;
+    let (mut stdout, warnings) =
+        contents.write(io::stdout().lock()).map_err(file_error(&args.file))?;
+    stdout.flush().map_err(file_error(&args.file))?;
     Ok(warnings)
 }
 
@@ -332,20 +335,20 @@ fn read_keys(config: &Config, args: &BackupArgs) -> Result<Keys, BackupError> {
 }
 
 /// Returns the archive to write, or `None` for stdout and for a command.
-fn target_of(
-    folder: Option<&Generations>,
+fn target_archive(
+    generations: Option<&Generations>,
     args: &BackupArgs,
 ) -> Result<Option<PathBuf>, BackupError> {
     let file = args.file.as_path();
     if !args.command.is_empty() {
         return Ok(None);
     }
-    if let Some(folder) = folder {
-        return Ok(Some(folder.next().to_owned()));
+    if let Some(generations) = generations {
+        return Ok(Some(generations.next().to_owned()));
     }
     if file.is_symlink() {
         // A rename would replace the link, and leave its target outdated.
-        return follow_link(file).map(Some).map_err(at(file));
+        return follow_link(file).map(Some).map_err(file_error(file));
     }
     Ok((file != Path::new("-")).then(|| file.to_owned()))
 }
@@ -390,7 +393,7 @@ fn backup_to_replace<'a>(
 
 /// Exports the records and takes a snapshot of the data folder, with no publication in between. If
 /// the agency never pauses, the state may be a moment newer than the records.
-fn capture(
+fn export_and_snapshot(
     program: Option<Program>,
     config: &Config,
     keys: &Keys,
@@ -400,14 +403,16 @@ fn capture(
     let mut attempts = 1;
     loop {
         let exported = records::export(program, config, keys.agency.id(), scratch);
-        // The snapshot leaves out these files.
+        // The backup gets these files in other ways, so the snapshot leaves them out.
         let has_other_source = |name: &Path| {
             let is_top = name.components().count() == 1;
-            keys.contains(name)
-                || is_top && is_identity_file(&name.to_string_lossy())
-                || name == Path::new(receipts::RECEIPT)
-                || has_settings && name == Path::new(config::FILE_NAME)
-                || exported.records.is_ok() && name == Path::new(data_folder::RESTORED_RECORDS)
+            let is_identity =
+                keys.contains(name) || (is_top && is_identity_file(&name.to_string_lossy()));
+            let is_receipt = name == Path::new(receipts::RECEIPT);
+            let is_settings = has_settings && name == Path::new(config::FILE_NAME);
+            let is_records =
+                exported.records.is_ok() && name == Path::new(data_folder::RESTORED_RECORDS);
+            is_identity || is_receipt || is_settings || is_records
         };
         let snapshot = Snapshot::take(&config.data, &has_other_source)?;
 
@@ -425,10 +430,11 @@ fn capture(
 fn passphrase_warnings(config: &Config, args: &BackupArgs) -> String {
     let files = config.passphrase_file.iter().chain(&args.new_passphrase_file);
     let data = config.data.canonicalize().unwrap_or_else(|_| config.data.clone());
-    let inside = files.filter(|file| file.canonicalize().is_ok_and(|path| path.starts_with(&data)));
+    let in_data_folder =
+        files.filter(|file| file.canonicalize().is_ok_and(|path| path.starts_with(&data)));
 
     let mut text = String::new();
-    for file in inside {
+    for file in in_data_folder {
         let _ = writeln!(
             text,
             "warning: the passphrase file {} is in the data folder, so the backup contains it; \
@@ -455,7 +461,7 @@ fn summary(
     for outside in &label.outside {
         let _ = writeln!(text, "the node also needs {outside}, which is not in the backup");
     }
-    if keys.are_plain && target.is_some() {
+    if keys.is_any_unencrypted && target.is_some() {
         text.push_str(
             "the keys are not encrypted, so anyone who can read the file can publish as the \
              agency. Restrict access to it, or use --new-passphrase-file\n",
@@ -471,7 +477,7 @@ type Files = Vec<(String, Zeroizing<Vec<u8>>)>;
 struct Keys {
     agency: Agency,
     files: Files,
-    are_plain: bool,
+    is_any_unencrypted: bool,
     /// The reason why a node could not start with them, if there is one.
     fault: Option<String>,
 }
@@ -486,7 +492,7 @@ impl Keys {
     ) -> Result<Self, BackupError> {
         for _ in 0..TRIES_MAX {
             let files = read_identity(data)?;
-            let keys = Self::protected(data, files.clone(), current, new);
+            let keys = Self::with_encryption(data, files.clone(), current, new);
             // The result, or error, counts only if no rotation happened meanwhile.
             if read_identity(data)? == files {
                 return keys;
@@ -495,15 +501,16 @@ impl Keys {
         Err(BackupError::Changing)
     }
 
-    fn protected(
+    fn with_encryption(
         data: &Path,
         mut files: Files,
         current: Option<&Passphrase>,
         new: Option<&Passphrase>,
     ) -> Result<Self, BackupError> {
-        let mut are_plain = false;
-        let of_agency = key_check::key_files(data)?;
-        for (name, content) in files.iter_mut().filter(|(name, _)| of_agency.contains(name)) {
+        let mut is_any_unencrypted = false;
+        let agency_key_names = key_check::key_files(data)?;
+        for (name, content) in files.iter_mut().filter(|(name, _)| agency_key_names.contains(name))
+        {
             let path = data.join(&*name);
             match (key_file::read_plain(&path), new) {
                 (Some(key), Some(new)) => {
@@ -513,13 +520,13 @@ impl Keys {
                 (None, Some(_)) if !key_file::is_locked(&path) => {
                     return Err(KeyFileError::Content { path, what: "a key" }.into());
                 }
-                (Some(_), None) => are_plain = true,
+                (Some(_), None) => is_any_unencrypted = true,
                 (None, _) => {}
             }
         }
 
         let fault = key_check::verify(data, current).err().map(|error| error.to_string());
-        Ok(Self { agency: identity::stated(data)?, files, are_plain, fault })
+        Ok(Self { agency: identity::stated(data)?, files, is_any_unencrypted, fault })
     }
 
     fn contains(&self, name: &Path) -> bool {
@@ -533,16 +540,16 @@ fn follow_link(link: &Path) -> io::Result<PathBuf> {
 }
 
 fn is_key(name: &str) -> bool {
-    Path::new(name).extension().is_some_and(|it| it == "key")
+    Path::new(name).extension().is_some_and(|extension| extension == "key")
 }
 
 fn is_identity_file(name: &str) -> bool {
-    is_key(name) || Path::new(name).extension().is_some_and(|it| it == "cose")
+    is_key(name) || Path::new(name).extension().is_some_and(|extension| extension == "cose")
 }
 
 /// Reads the keys and the key statements, followed by any further copies of keys.
 fn read_identity(data: &Path) -> Result<Files, BackupError> {
-    let mut identity_files = names(data).map_err(at(data))?;
+    let mut identity_files = sorted_names(data).map_err(file_error(data))?;
     identity_files.retain(|name| is_identity_file(name));
     let mut copies = key_check::key_files(data)?;
     copies.retain(|name| !identity_files.contains(name) && !is_left_out(Path::new(name)));
@@ -551,7 +558,7 @@ fn read_identity(data: &Path) -> Result<Files, BackupError> {
     for name in identity_files.into_iter().chain(copies) {
         let path = data.join(&name);
         // If a rotation has renamed the file, the next attempt finds it.
-        if let Some(content) = unless_missing(fs::read(&path)).map_err(at(&path))? {
+        if let Some(content) = unless_missing(fs::read(&path)).map_err(file_error(&path))? {
             files.push((name, content.into()));
         }
     }
@@ -559,7 +566,7 @@ fn read_identity(data: &Path) -> Result<Files, BackupError> {
 }
 
 /// Returns the sorted names in a folder, leaving out any that are not UTF-8.
-fn names(folder: &Path) -> io::Result<Vec<String>> {
+fn sorted_names(folder: &Path) -> io::Result<Vec<String>> {
     let paths = atomic_file::list_folder(folder)?.into_iter();
     let mut names: Vec<String> =
         paths.filter_map(|path| Some(path.file_name()?.to_str()?.to_owned())).collect();
@@ -574,7 +581,7 @@ fn is_backup(file: &Path) -> bool {
     read.is_ok() && begin == LABEL.as_bytes()
 }
 
-fn at(path: &Path) -> impl FnOnce(io::Error) -> BackupError {
+fn file_error(path: &Path) -> impl FnOnce(io::Error) -> BackupError {
     move |source| BackupError::File { path: path.to_owned(), source }
 }
 

@@ -48,7 +48,7 @@ impl SetupStep {
                 Ok(line(&[&host.domain, &host.certificate, &host.certificate_key, &invitation]))
             }
             Self::List { file } => {
-                let bytes = fs::read(file).map_err(at(file))?;
+                let bytes = fs::read(file).map_err(file_error(file))?;
                 let agencies = agency_list::parse(&bytes).map_err(invalid(file))?;
                 Ok(agencies.iter().map(agency_list::ListedAgency::line).collect())
             }
@@ -105,7 +105,7 @@ pub(super) enum HostError {
     Invalid { path: PathBuf, reason: String },
 }
 
-fn at(path: &Path) -> impl FnOnce(io::Error) -> HostError {
+fn file_error(path: &Path) -> impl FnOnce(io::Error) -> HostError {
     let path = path.to_owned();
     |source| HostError::File { path, source }
 }
@@ -116,7 +116,7 @@ fn invalid(path: &Path) -> impl FnOnce(String) -> HostError {
 }
 
 fn read_toml<T: serde::de::DeserializeOwned>(path: &Path) -> Result<T, HostError> {
-    let text = fs::read_to_string(path).map_err(at(path))?;
+    let text = fs::read_to_string(path).map_err(file_error(path))?;
     toml::from_str(&text).map_err(|error| invalid(path)(error.to_string().trim_end().to_owned()))
 }
 

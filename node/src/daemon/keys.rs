@@ -57,11 +57,11 @@ fn show(config: &Config) -> Result<String, CommandError> {
     let agency = identity::stated(folder)?;
 
     let mut text = format!("agency {}\n", agency.id());
-    let node = Some(identity::NODE_KEY.to_owned()).filter(|name| folder.join(name).exists());
-    for name in key_check::key_files(folder)?.into_iter().chain(node) {
+    let node_key = Some(identity::NODE_KEY.to_owned()).filter(|name| folder.join(name).exists());
+    for name in key_check::key_files(folder)?.into_iter().chain(node_key) {
         let path = folder.join(&name);
         let protection = if key_file::is_locked(&path) { "encrypted" } else { "not encrypted" };
-        let public = match key_file::read(&path, passphrase.as_ref()) {
+        let public_key = match key_file::read(&path, passphrase.as_ref()) {
             Ok(key) => key.public().to_string(),
             Err(KeyFileError::Locked { .. }) if name == identity::AGENCY_KEY => {
                 format!("{} (from the key statement; not decrypted)", agency.current().key)
@@ -70,7 +70,7 @@ fn show(config: &Config) -> Result<String, CommandError> {
             Err(KeyFileError::WrongPassphrase { .. }) => "wrong passphrase".to_owned(),
             Err(error) => error.to_string(),
         };
-        let _ = writeln!(text, "{name:<20} {protection:<13} {public}");
+        let _ = writeln!(text, "{name:<20} {protection:<13} {public_key}");
     }
 
     text.push_str(&statements(&agency));
@@ -81,27 +81,27 @@ fn show(config: &Config) -> Result<String, CommandError> {
 pub(super) fn statements(agency: &Agency) -> String {
     let mut text = String::new();
     for (number, (keys, change)) in agency.history().enumerate() {
-        let what = match change {
+        let kind = match change {
             Change::Inception => "inception",
             Change::Rotation => "rotation",
             Change::Recovery => "recovery",
         };
-        let at = keys.issued_at;
-        let _ = writeln!(text, "statement {number} {what:<9} {at} key {}", keys.key);
+        let issued_at = keys.issued_at;
+        let _ = writeln!(text, "statement {number} {kind:<9} {issued_at} key {}", keys.key);
     }
 
-    let now = agency.current();
-    if now.recovery_keys.is_empty() {
+    let current = agency.current();
+    if current.recovery_keys.is_empty() {
         text.push_str("no recovery keys: the agency cannot be recovered if its keys are lost\n");
         return text;
     }
     let _ = writeln!(
         text,
         "recovery requires {} of these {} keys:",
-        now.recovery_threshold,
-        now.recovery_keys.len()
+        current.recovery_threshold,
+        current.recovery_keys.len()
     );
-    for key in &now.recovery_keys {
+    for key in &current.recovery_keys {
         let _ = writeln!(text, "  {key}");
     }
     text
@@ -111,14 +111,14 @@ pub(super) fn statements(agency: &Agency) -> String {
 fn encrypt(config: &Config, new_file: Option<&Path>) -> Result<String, CommandError> {
     let folder = &config.data;
     // The lock fails if a node is running, and keeps one from starting.
-    let _alone = dela_store::hold(&folder.join(data_folder::STORE))?;
+    let _lock = dela_store::hold(&folder.join(data_folder::STORE))?;
     // A crash may have interrupted an earlier replacement of the keys.
     key_file::finish(folder)?;
 
-    let before = Passphrase::of_folder(folder, config.passphrase_file.as_deref())?;
+    let old_passphrase = Passphrase::of_folder(folder, config.passphrase_file.as_deref())?;
     let names = key_check::key_files(folder)?;
     let is_any_plain = names.iter().any(|name| !key_file::is_locked(&folder.join(name)));
-    let after = match (new_file, &before) {
+    let new_passphrase = match (new_file, &old_passphrase) {
         (Some(file), _) => Passphrase::read(file)?,
         // Plain keys get the passphrase that the settings already name.
         (None, Some(given)) if config.passphrase_file.is_some() && is_any_plain => given.clone(),
@@ -127,7 +127,7 @@ fn encrypt(config: &Config, new_file: Option<&Path>) -> Result<String, CommandEr
         }
     };
 
-    let count = rewrite(folder, &names, before.as_ref(), Some(&after))?;
+    let count = rewrite_keys(folder, &names, old_passphrase.as_ref(), Some(&new_passphrase))?;
     Ok(format!(
         "Encrypted {count} keys. They are unusable without the passphrase, so keep a copy of it away \
          from this machine.\nEarlier copies of the data folder still contain the keys as they \
@@ -138,47 +138,53 @@ fn encrypt(config: &Config, new_file: Option<&Path>) -> Result<String, CommandEr
 fn decrypt(config: &Config) -> Result<String, CommandError> {
     let folder = &config.data;
     // The lock fails if a node is running, and keeps one from starting.
-    let _alone = dela_store::hold(&folder.join(data_folder::STORE))?;
+    let _lock = dela_store::hold(&folder.join(data_folder::STORE))?;
     // A crash may have interrupted an earlier replacement of the keys.
     key_file::finish(folder)?;
-    let before = Passphrase::of_folder(folder, config.passphrase_file.as_deref())?;
+    let old_passphrase = Passphrase::of_folder(folder, config.passphrase_file.as_deref())?;
     let names = key_check::key_files(folder)?;
-    let count = rewrite(folder, &names, before.as_ref(), None)?;
-    let is_set = config.passphrase_file.is_some();
-    let new = "New keys will still be encrypted as long as `passphrase_file` is set.\n";
-    let set = if is_set { new } else { "" };
-    Ok(format!("Decrypted {count} keys.\n{set}"))
+    let count = rewrite_keys(folder, &names, old_passphrase.as_ref(), None)?;
+
+    let reminder = if config.passphrase_file.is_some() {
+        "New keys will still be encrypted as long as `passphrase_file` is set.\n"
+    } else {
+        ""
+    };
+    Ok(format!("Decrypted {count} keys.\n{reminder}"))
 }
 
 /// Writes the keys again, and returns how many. Nothing is written unless all keys in use can be
 /// opened. A copy under another passphrase stays as it is.
-fn rewrite(
+fn rewrite_keys(
     folder: &Path,
     names: &[String],
-    before: Option<&Passphrase>,
-    after: Option<&Passphrase>,
+    old_passphrase: Option<&Passphrase>,
+    new_passphrase: Option<&Passphrase>,
 ) -> Result<usize, CommandError> {
-    let mut sets = BTreeMap::<&str, FileSet>::new();
+    let mut files_by_subfolder = BTreeMap::<&str, FileSet>::new();
     let mut count = 0;
     for name in names {
         let path = folder.join(name);
         let is_copy = path.extension().is_none_or(|extension| extension != "key");
-        let opened = key_file::read_plain(&path).map_or_else(|| key_file::read(&path, before), Ok);
+        let opened =
+            key_file::read_plain(&path).map_or_else(|| key_file::read(&path, old_passphrase), Ok);
         let key = match opened {
+            // A copy under another passphrase stays as it is.
             Err(_) if is_copy => continue,
             read => read?,
         };
 
         // The keys are grouped by subfolder, and each group is replaced together.
-        let (inside, name) = name.split_once('/').unwrap_or(("", name));
-        sets.entry(inside)
+        let (subfolder, name) = name.split_once('/').unwrap_or(("", name));
+        files_by_subfolder
+            .entry(subfolder)
             .or_default()
-            .add_secret(name, key_file::to_text(&key, after)?.as_bytes());
+            .add_secret(name, key_file::to_text(&key, new_passphrase)?.as_bytes());
         count += 1;
     }
 
-    for (inside, files) in sets {
-        files.put(&folder.join(inside))?;
+    for (subfolder, files) in files_by_subfolder {
+        files.put(&folder.join(subfolder))?;
     }
     Ok(count)
 }

@@ -76,8 +76,8 @@ pub(super) enum CommandError {
 
 /// Creates the agency unless it exists, and returns the text to print.
 pub(super) fn init(config: &Config) -> Result<String, CommandError> {
-    let _held = hold(config)?;
-    let identity = identity(config)?;
+    let _lock = lock_data_folder(config)?;
+    let identity = load_identity(config)?;
     let agency = identity.agency.id();
     Ok(if identity.is_new {
         node::new_agency_message(&agency, &config.data)
@@ -88,21 +88,21 @@ pub(super) fn init(config: &Config) -> Result<String, CommandError> {
 
 /// Writes the man pages of a command and its subcommands, and returns the text to print.
 pub(super) fn manual(command: clap::Command, folder: &Path) -> Result<String, CommandError> {
-    clap_mangen::generate_to(command, folder).map_err(at(folder))?;
+    clap_mangen::generate_to(command, folder).map_err(file_error(folder))?;
     Ok(format!("wrote the man pages to {}\n", folder.display()))
 }
 
 /// Returns the agency's card for founding a federation, as text.
 pub(super) fn card(config: &Config) -> Result<String, CommandError> {
-    let card = keys(config)?.card(FederationId::ANY, now())?;
+    let card = load_council_keys(config)?.card(FederationId::ANY, now())?;
     Ok(format!("{}\n", membership::card_to_text(&card)))
 }
 
 /// Founds a federation, and returns its id with instructions for the other founders.
 pub(super) fn found(config: &Config, args: &FoundArgs) -> Result<String, CommandError> {
     moving::demand_unset(config.federation.as_deref(), None)?;
-    let _held = hold(config)?;
-    let keys = keys(config)?;
+    let _lock = lock_data_folder(config)?;
+    let keys = load_council_keys(config)?;
 
     let cards = args.cards.iter().map(|path| read_card(path)).collect::<Result<Vec<_>, _>>()?;
     let home = keys.found(
@@ -123,20 +123,20 @@ pub(super) fn found(config: &Config, args: &FoundArgs) -> Result<String, Command
     let federation = home.federation;
     // This agency is a founder too.
     let founders = args.cards.len() + 1;
-    let sign =
+    let instructions =
         if founders > 1 { signing_instructions(&federation, founders) } else { String::new() };
-    Ok(format!("{federation}\n{sign}"))
+    Ok(format!("{federation}\n{instructions}"))
 }
 
 /// Schedules a move to the federation in an invitation, and returns the text to print.
 pub(super) fn join(config: &Config, invitation: &str) -> Result<String, CommandError> {
     let text = match invitation {
-        "-" => io::read_to_string(io::stdin()).map_err(at(Path::new("stdin")))?,
+        "-" => io::read_to_string(io::stdin()).map_err(file_error(Path::new("stdin")))?,
         text => text.to_owned(),
     };
     let invitation = Invitation::parse(&text)?;
 
-    let _held = hold(config)?;
+    let _lock = lock_data_folder(config)?;
     let has_only_keys = Identity::exists(&config.data)
         && !high_water(config).exists()
         && CurrentFederation::of(&config.data)?.is_none();
@@ -162,14 +162,14 @@ pub(super) fn went_back(config: &Config) -> Result<String, CommandError> {
     if !Identity::exists(&config.data) {
         return Err(CommandError::NoAgency(config.data.clone()));
     }
-    let _held = hold(config).map_err(|error| match error {
+    let _lock = lock_data_folder(config).map_err(|error| match error {
         CommandError::Running => CommandError::NotStopped,
         other => other,
     })?;
-    data_folder::went_back::set(&config.data, None).map_err(at(&config.data))?;
+    data_folder::went_back::set(&config.data, None).map_err(file_error(&config.data))?;
     // A machine that was started from a snapshot may run beside the original.
-    if Provenance::read(&config.data).map_err(at(&config.data))? == Provenance::Original {
-        Provenance::Copy.write(&config.data).map_err(at(&config.data))?;
+    if Provenance::read(&config.data).map_err(file_error(&config.data))? == Provenance::Original {
+        Provenance::Copy.write(&config.data).map_err(file_error(&config.data))?;
     }
     Ok("jobs and sources now wait, and named tokens are disabled\nstart the node, and run `dela \
         doctor` to see what to check\nif the node has run since the snapshot, a job may already have \
@@ -189,7 +189,7 @@ pub(super) fn compact(config: &Config) -> Result<String, CommandError> {
     Ok(format!("compacted the store from {before} MB to {now} MB\n"))
 }
 
-fn at(path: &Path) -> impl FnOnce(io::Error) -> CommandError {
+fn file_error(path: &Path) -> impl FnOnce(io::Error) -> CommandError {
     move |source| CommandError::File { path: path.to_owned(), source }
 }
 
@@ -201,8 +201,8 @@ fn store_error(error: StoreError) -> CommandError {
 }
 
 /// Locks the data folder. Fails if a node is running on it.
-fn hold(config: &Config) -> Result<dela_store::Hold, CommandError> {
-    fs::create_dir_all(&config.data).map_err(at(&config.data))?;
+fn lock_data_folder(config: &Config) -> Result<dela_store::Hold, CommandError> {
+    fs::create_dir_all(&config.data).map_err(file_error(&config.data))?;
     dela_store::hold(&config.data.join(data_folder::STORE)).map_err(store_error)
 }
 
@@ -215,14 +215,14 @@ fn signing_instructions(federation: &Membership, founders: usize) -> String {
     )
 }
 
-fn keys(config: &Config) -> Result<council::Keys, CommandError> {
+fn load_council_keys(config: &Config) -> Result<council::Keys, CommandError> {
     if config.details().card().name.is_none() {
         return Err(CommandError::NoName);
     }
-    Ok(council_keys(config, &identity(config)?))
+    Ok(council_keys(config, &load_identity(config)?))
 }
 
-fn identity(config: &Config) -> Result<Identity, CommandError> {
+fn load_identity(config: &Config) -> Result<Identity, CommandError> {
     let mark = SledStore::begin(&high_water(config), Identity::exists(&config.data))?;
     let has_published = mark.published > Position::START;
     Ok(open_identity(config, has_published)?)
@@ -230,7 +230,7 @@ fn identity(config: &Config) -> Result<Identity, CommandError> {
 
 /// Reads a card as text. It is validated here, so that an error can name its file.
 fn read_card(path: &Path) -> Result<String, CommandError> {
-    let text = fs::read_to_string(path).map_err(at(path))?;
+    let text = fs::read_to_string(path).map_err(file_error(path))?;
     membership::card_from_text(&text)
         .map_err(|source| CommandError::CardFile { path: path.to_owned(), source })?;
     Ok(text)

@@ -178,7 +178,7 @@ pub(super) enum RecoverError {
 const PREFIX: &str = "dela-recovery:";
 
 /// The line width of a draft in text form.
-const LINE: usize = 76;
+const LINE_CHARS: usize = 76;
 
 /// The longest file that is read as a draft or as statements.
 const FILE_BYTES_MAX: u64 = 4 * 1024 * 1024;
@@ -192,7 +192,7 @@ pub(super) fn run(
     // A recovery key's passphrase comes only from the flag, never from a local node's settings.
     let holder_passphrase = flags.passphrase_file.as_deref();
     match what {
-        RecoveryCommand::Key { file } => make(file, holder_passphrase),
+        RecoveryCommand::Key { file } => create_recovery_key(file, holder_passphrase),
         RecoveryCommand::Begin { draft, statements, before } => {
             begin(config, draft, statements, *before)
         }
@@ -204,7 +204,10 @@ pub(super) fn run(
 }
 
 /// Writes a new recovery key to `file`, and returns its public key as the text to print.
-fn make(file: &Path, passphrase_file: Option<&Path>) -> Result<String, RecoverError> {
+fn create_recovery_key(
+    file: &Path,
+    passphrase_file: Option<&Path>,
+) -> Result<String, RecoverError> {
     if file.exists() {
         return Err(KeyFileError::Exists { path: file.to_owned() }.into());
     }
@@ -231,30 +234,31 @@ fn begin(
         return Err(KeyFileError::Exists { path: draft_file.to_owned() }.into());
     }
 
-    let (agency, name) = stated(folder, files)?;
+    let (agency, name) = read_agency(folder, files)?;
     let count = agency.statements().len();
     let number = before.unwrap_or(count);
-    let kept = agency.statements().get(..number).filter(|kept| !kept.is_empty());
-    let kept = kept.ok_or(RecoverError::Before { number, count })?.to_vec();
-    let agency = Agency::open(kept).map_err(RecoverError::Statements)?;
+    let kept_statements =
+        agency.statements().get(..number).filter(|kept_statements| !kept_statements.is_empty());
+    let kept_statements = kept_statements.ok_or(RecoverError::Before { number, count })?.to_vec();
+    let agency = Agency::open(kept_statements).map_err(RecoverError::Statements)?;
 
-    let _alone = dela_store::hold(&folder.join(data_folder::STORE))?;
+    let _lock = dela_store::hold(&folder.join(data_folder::STORE))?;
     ensure_same_agency(folder, &agency)?;
     let passphrase = Passphrase::of_folder(folder, config.passphrase_file.as_deref())?;
-    let keys = folder.join(FOLDER);
-    fs::create_dir_all(&keys).map_err(at(&keys))?;
+    let new_keys_folder = folder.join(FOLDER);
+    fs::create_dir_all(&new_keys_folder).map_err(file_error(&new_keys_folder))?;
     // A second `begin` reuses the keys, so that an earlier draft can still be finished.
-    let key = key_file::read_or_create(&keys.join(AGENCY_KEY), passphrase.as_ref())?;
-    let next = key_file::read_or_create(&keys.join(NEXT_KEY), passphrase.as_ref())?;
+    let key = key_file::read_or_create(&new_keys_folder.join(AGENCY_KEY), passphrase.as_ref())?;
+    let next_key = key_file::read_or_create(&new_keys_folder.join(NEXT_KEY), passphrase.as_ref())?;
 
-    let stated = Keys {
+    let new_keys = Keys {
         key: key.public(),
-        next_key_commitment: next.public().commitment(),
+        next_key_commitment: next_key.public().commitment(),
         issued_at: now(),
         ..agency.current().clone()
     };
     let name = name.or_else(|| config.agency.clone()).unwrap_or_default();
-    let draft = RecoveryDraft::begin(agency, name, stated)?;
+    let draft = RecoveryDraft::begin(agency, name, new_keys)?;
     key_file::write_new(draft_file, &to_text(&draft))?;
 
     Ok(format!(
@@ -289,17 +293,21 @@ fn sign(
     if confirm.is_some_and(|prompt_to_sign| !prompt_to_sign(&text)) {
         return Err(RecoverError::NotAgreed);
     }
-    atomic_file::replace(draft_file, to_text(&draft).as_bytes()).map_err(at(draft_file))?;
+    atomic_file::replace(draft_file, to_text(&draft).as_bytes()).map_err(file_error(draft_file))?;
 
     let signed = draft.signers().count();
-    let left = draft.needed().saturating_sub(signed);
+    let missing = draft.needed().saturating_sub(signed);
     // A prompt has already shown the description.
-    let shown = if confirm.is_none() { text } else { String::new() };
+    let unshown_description = if confirm.is_none() { text } else { String::new() };
     Ok(format!(
-        "{shown}signed with {}: the draft has {signed} of {} signatures, {}\nSend {} back.\n",
+        "{unshown_description}signed with {}: the draft has {signed} of {} signatures, {}\nSend {} back.\n",
         key.public(),
         draft.needed(),
-        if left == 0 { "which is enough.".to_owned() } else { format!("and needs {left} more.") },
+        if missing == 0 {
+            "which is enough.".to_owned()
+        } else {
+            format!("and needs {missing} more.")
+        },
         draft_file.display()
     ))
 }
@@ -309,10 +317,10 @@ fn finish(config: &Config, files: &[PathBuf]) -> Result<String, RecoverError> {
     let folder = &config.data;
     let mut draft: Option<RecoveryDraft> = None;
     for file in files {
-        let read = read_draft(file)?;
+        let copy = read_draft(file)?;
         match &mut draft {
-            Some(draft) => draft.join(read)?,
-            None => draft = Some(read),
+            Some(draft) => draft.join(copy)?,
+            None => draft = Some(copy),
         }
     }
     let draft = draft.ok_or_else(|| RecoverError::NoStatements(folder.clone()))?;
@@ -323,7 +331,7 @@ fn finish(config: &Config, files: &[PathBuf]) -> Result<String, RecoverError> {
     let agency = draft.finish()?;
 
     // The lock fails if a node is running, and keeps one from starting.
-    let _alone = dela_store::hold(&folder.join(data_folder::STORE))?;
+    let _lock = dela_store::hold(&folder.join(data_folder::STORE))?;
     // A crash may have interrupted an earlier replacement of the keys.
     key_file::finish(folder)?;
     ensure_same_agency(folder, &agency)?;
@@ -334,7 +342,7 @@ fn finish(config: &Config, files: &[PathBuf]) -> Result<String, RecoverError> {
 
     if !Identity::exists(folder) {
         let marker = folder.join(data_folder::RECOVERED);
-        atomic_file::replace(&marker, b"").map_err(at(&marker))?;
+        atomic_file::replace(&marker, b"").map_err(file_error(&marker))?;
     }
     install(config, &draft, &agency)?;
 
@@ -353,24 +361,24 @@ fn finish(config: &Config, files: &[PathBuf]) -> Result<String, RecoverError> {
 /// Installs the new keys and statements in the data folder, atomically.
 fn install(config: &Config, draft: &RecoveryDraft, agency: &Agency) -> Result<(), RecoverError> {
     let folder = &config.data;
-    let coming = folder.join(FOLDER);
-    let other_keys = || RecoverError::OtherKeys(folder.clone());
-    if ![AGENCY_KEY, NEXT_KEY].iter().all(|name| coming.join(name).exists()) {
-        return Err(other_keys());
+    let new_keys_folder = folder.join(FOLDER);
+    let wrong_folder = || RecoverError::OtherKeys(folder.clone());
+    if ![AGENCY_KEY, NEXT_KEY].iter().all(|name| new_keys_folder.join(name).exists()) {
+        return Err(wrong_folder());
     }
 
-    let passphrase = Passphrase::of_folder(&coming, config.passphrase_file.as_deref())?;
-    let read = |name| key_file::read(&coming.join(name), passphrase.as_ref());
+    let passphrase = Passphrase::of_folder(&new_keys_folder, config.passphrase_file.as_deref())?;
+    let read = |name| key_file::read(&new_keys_folder.join(name), passphrase.as_ref());
     let key = read(AGENCY_KEY)?;
-    let next = read(NEXT_KEY)?;
-    let is_drafted = key.public() == draft.keys().key
-        && next.public().commitment() == draft.keys().next_key_commitment;
-    if !is_drafted {
-        return Err(other_keys());
+    let next_key = read(NEXT_KEY)?;
+    let matches_draft = key.public() == draft.keys().key
+        && next_key.public().commitment() == draft.keys().next_key_commitment;
+    if !matches_draft {
+        return Err(wrong_folder());
     }
 
     let mut files = FileSet::default();
-    for (name, key) in [(AGENCY_KEY, &key), (NEXT_KEY, &next)] {
+    for (name, key) in [(AGENCY_KEY, &key), (NEXT_KEY, &next_key)] {
         files.add_secret(name, key_file::to_text(key, passphrase.as_ref())?.as_bytes());
     }
     for (number, statement) in agency.statements().iter().enumerate() {
@@ -378,8 +386,9 @@ fn install(config: &Config, draft: &RecoveryDraft, agency: &Agency) -> Result<()
         files.add(&name, statement);
     }
 
-    let later = (agency.statements().len()..).map(identity::rotation_name);
-    for name in later.take_while(|name| folder.join(name).exists()) {
+    // The statements that the recovery discards are removed.
+    let later_names = (agency.statements().len()..).map(identity::rotation_name);
+    for name in later_names.take_while(|name| folder.join(name).exists()) {
         files.remove(&name);
     }
     if folder.join(identity::COMING_KEY).exists() {
@@ -388,7 +397,7 @@ fn install(config: &Config, draft: &RecoveryDraft, agency: &Agency) -> Result<()
 
     files.keeping_what_they_replace(folder)?.put(folder)?;
     // The keys are installed, so these copies are no longer needed.
-    fs::remove_dir_all(&coming).map_err(at(&coming))
+    fs::remove_dir_all(&new_keys_folder).map_err(file_error(&new_keys_folder))
 }
 
 /// Describes a draft for the key holders who are to sign it.
@@ -398,17 +407,18 @@ fn describe_draft(draft: &RecoveryDraft) -> String {
     let mut text = format!("Recovery of agency {}\n", agency.id());
     if !draft.name().is_empty() {
         // The name is untrusted, and is printed to a terminal.
-        let name: String = draft.name().chars().filter(|it| !it.is_control()).take(200).collect();
+        let name: String =
+            draft.name().chars().filter(|character| !character.is_control()).take(200).collect();
         let _ = writeln!(text, "name, according to the draft: \"{name}\"");
     }
 
     let _ = writeln!(text, "new key: {}", keys.key);
     let _ = writeln!(text, "key number: {}, drafted {}", draft.key_index(), keys.issued_at);
 
-    let before = agency.current();
-    if (before.recovery_threshold, &before.recovery_keys)
-        != (keys.recovery_threshold, &keys.recovery_keys)
-    {
+    let current = agency.current();
+    let changes_recovery_keys = current.recovery_threshold != keys.recovery_threshold
+        || current.recovery_keys != keys.recovery_keys;
+    if changes_recovery_keys {
         let count = keys.recovery_keys.len();
         let _ = writeln!(
             text,
@@ -443,7 +453,7 @@ fn prompt_to_sign(text: &str) -> bool {
 
 /// Reads the agency from the key statements in `files`, or else in the data folder. Also returns
 /// its name, if a file has it.
-fn stated(folder: &Path, files: &[PathBuf]) -> Result<(Agency, Option<String>), RecoverError> {
+fn read_agency(folder: &Path, files: &[PathBuf]) -> Result<(Agency, Option<String>), RecoverError> {
     if files.is_empty() {
         if !Identity::exists(folder) {
             return Err(RecoverError::NoStatements(folder.to_owned()));
@@ -451,19 +461,19 @@ fn stated(folder: &Path, files: &[PathBuf]) -> Result<(Agency, Option<String>), 
         return Ok((identity::stated(folder)?, None));
     }
 
-    let mut all = Vec::new();
+    let mut signed_statements = Vec::new();
     let mut name = None;
     for path in files {
         let bytes = read(path)?;
         if let Ok(agency) = serde_json::from_slice::<AgencyResponse>(&bytes) {
             let statements = agency.keys.statements.iter();
-            all.extend(statements.filter_map(|it| HEX.decode(it.as_bytes()).ok()));
+            signed_statements.extend(statements.filter_map(|hex| HEX.decode(hex.as_bytes()).ok()));
             name = Some(agency.name);
         } else {
-            all.push(bytes);
+            signed_statements.push(bytes);
         }
     }
-    Ok((order_statements(all)?, name))
+    Ok((order_statements(signed_statements)?, name))
 }
 
 /// The fields of `dela agencies AGENCY --json` that a recovery needs.
@@ -479,36 +489,40 @@ struct AgencyKeysResponse {
 }
 
 /// Builds the agency from key statements in any order.
-fn order_statements(mut all: Vec<Vec<u8>>) -> Result<Agency, RecoverError> {
-    all.sort();
-    all.dedup();
+fn order_statements(mut unplaced: Vec<Vec<u8>>) -> Result<Agency, RecoverError> {
+    unplaced.sort();
+    unplaced.dedup();
 
     // Only the inception statement can open an agency on its own.
-    let mut opened = Err(AgencyError::NoInception);
-    for index in 0..all.len() {
-        let tried = all.get(index).map(|first| Agency::open(vec![first.clone()]));
-        if let Some(Ok(agency)) = tried {
-            all.swap_remove(index);
-            opened = Ok(agency);
-            break;
-        }
-        opened = tried.unwrap_or(opened);
-    }
+    let open = |statement| Agency::open(vec![statement]);
+    let mut agency = take_first_accepted(&mut unplaced, AgencyError::NoInception, open)?;
 
-    let mut agency = opened.map_err(RecoverError::Statements)?;
     // Each round appends the statement that follows the chain so far.
-    while !all.is_empty() {
-        let mut last = AgencyError::OutOfPlace;
-        let next = all.iter().position(|statement| match agency.follow(statement.clone()) {
-            Ok(()) => true,
-            Err(error) => {
-                last = error;
-                false
-            }
-        });
-        all.swap_remove(next.ok_or(RecoverError::Statements(last))?);
+    while !unplaced.is_empty() {
+        let follow = |statement| agency.follow(statement);
+        take_first_accepted(&mut unplaced, AgencyError::OutOfPlace, follow)?;
     }
     Ok(agency)
+}
+
+/// Removes the first statement that `accept` succeeds with. Otherwise it fails with the last error, or
+/// with `if_empty` if there are no statements.
+fn take_first_accepted<T>(
+    statements: &mut Vec<Vec<u8>>,
+    if_empty: AgencyError,
+    mut accept: impl FnMut(Vec<u8>) -> Result<T, AgencyError>,
+) -> Result<T, RecoverError> {
+    let mut last_error = if_empty;
+    for (index, statement) in statements.iter().enumerate() {
+        match accept(statement.clone()) {
+            Ok(accepted) => {
+                statements.swap_remove(index);
+                return Ok(accepted);
+            }
+            Err(error) => last_error = error,
+        }
+    }
+    Err(RecoverError::Statements(last_error))
 }
 
 fn ensure_same_agency(folder: &Path, agency: &Agency) -> Result<(), RecoverError> {
@@ -525,7 +539,7 @@ fn ensure_same_agency(folder: &Path, agency: &Agency) -> Result<(), RecoverError
 fn to_text(draft: &RecoveryDraft) -> String {
     let mut text = PREFIX.to_owned();
     for (index, character) in BASE64.encode(&draft.encode()).chars().enumerate() {
-        if index % LINE == 0 {
+        if index % LINE_CHARS == 0 {
             text.push('\n');
         }
         text.push(character);
@@ -535,20 +549,20 @@ fn to_text(draft: &RecoveryDraft) -> String {
 }
 
 fn read_draft(path: &Path) -> Result<RecoveryDraft, RecoverError> {
-    let wrong = |what: String| RecoverError::Draft { path: path.to_owned(), what };
-    let text = String::from_utf8(read(path)?).map_err(|error| wrong(error.to_string()))?;
+    let invalid = |what: String| RecoverError::Draft { path: path.to_owned(), what };
+    let text = String::from_utf8(read(path)?).map_err(|error| invalid(error.to_string()))?;
     let text: String = text.split_whitespace().collect();
-    let bytes = text.strip_prefix(PREFIX).and_then(|it| BASE64.decode(it.as_bytes()).ok());
+    let bytes = text.strip_prefix(PREFIX).and_then(|base64| BASE64.decode(base64.as_bytes()).ok());
     let bytes =
-        bytes.ok_or_else(|| wrong(format!("it does not start with {PREFIX} or is truncated")))?;
-    RecoveryDraft::decode(&bytes).map_err(|error| wrong(error.to_string()))
+        bytes.ok_or_else(|| invalid(format!("it does not start with {PREFIX} or is truncated")))?;
+    RecoveryDraft::decode(&bytes).map_err(|error| invalid(error.to_string()))
 }
 
 fn read(path: &Path) -> Result<Vec<u8>, RecoverError> {
-    atomic_file::read_prefix(path, FILE_BYTES_MAX).map_err(at(path))
+    atomic_file::read_prefix(path, FILE_BYTES_MAX).map_err(file_error(path))
 }
 
-fn at(path: &Path) -> impl FnOnce(io::Error) -> RecoverError {
+fn file_error(path: &Path) -> impl FnOnce(io::Error) -> RecoverError {
     move |source| RecoverError::File { path: path.to_owned(), source }
 }
 

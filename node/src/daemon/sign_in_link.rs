@@ -17,14 +17,16 @@ pub(super) fn link(config: &FullConfig, address: &HttpEndpoint) -> io::Result<St
     let failed = |reason: String| {
         io::Error::other(format!("cannot create a sign-in link in {}: {reason}", data.display()))
     };
-    let token = fs::metadata(data.join(data_folder::TOKEN)).map_err(|error| {
+
+    // The token file shows that a node has run here, and as which user.
+    let token_metadata = fs::metadata(data.join(data_folder::TOKEN)).map_err(|error| {
         failed(if error.kind() == io::ErrorKind::NotFound {
             "no node has run there; start it first, or name its folder with --data".to_owned()
         } else {
             format!("{error}; {AS_OWNER}")
         })
     })?;
-    if !is_own(&token) {
+    if !is_owned_by_this_user(&token_metadata) {
         return Err(failed(format!("the node could not use another user's link; {AS_OWNER}")));
     }
     let code = SignInLinks::new(data).create(now()).map_err(|error| failed(error.to_string()))?;
@@ -34,7 +36,7 @@ pub(super) fn link(config: &FullConfig, address: &HttpEndpoint) -> io::Result<St
 
 const AS_OWNER: &str = "run this as the node's user, for example with `sudo -u USER`";
 
-fn is_own(file: &fs::Metadata) -> bool {
+fn is_owned_by_this_user(file: &fs::Metadata) -> bool {
     std::os::unix::fs::MetadataExt::uid(file) == rustix::process::geteuid().as_raw()
 }
 

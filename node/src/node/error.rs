@@ -118,6 +118,6 @@ impl StartError {
     }
 }
 
-pub(super) fn system(what: &'static str) -> impl FnOnce(io::Error) -> StartError {
+pub(super) fn system_error(what: &'static str) -> impl FnOnce(io::Error) -> StartError {
     move |source| StartError::System { what: what.to_owned(), source }
 }

@@ -15,7 +15,7 @@ use dela_os::subprocess::Program;
 use dela_p2p::Network;
 use tokio::sync::mpsc;
 
-use super::{StartError, system};
+use super::{StartError, system_error};
 
 /// Opens the three folders of files, serves them to peers, and starts their background tasks.
 pub(super) fn start(
@@ -29,21 +29,23 @@ pub(super) fn start(
 ) -> Result<(Publisher, FileCache, Replicas), StartError> {
     let data = config.base.data.as_path();
     let open = || Ok((Files::own(data)?, Files::copies(data)?, Files::replicas(data)?));
-    let (own, copies, files) = open().map_err(system("opening the shared files"))?;
-    let own = own.with_cache_limits(config.cache_limits());
-    let copies = copies.with_cache_limits(config.cache_limits());
+    let (own_files, cached_files, replica_files) =
+        open().map_err(system_error("opening the shared files"))?;
+    let own_files = own_files.with_cache_limits(config.cache_limits());
+    let cached_files = cached_files.with_cache_limits(config.cache_limits());
 
-    let readers = Sandbox::new(program);
-    let cache = FileCache::new(copies, index.clone(), readers.clone(), commands.clone());
-    let cache = cache.with_replicas(files.clone()).with_tasks(tasks);
-    let sources = (index.clone(), own.clone(), cache.clone());
-    values::start(data, config.search, sources, readers.clone(), tasks)
-        .map_err(system("deleting the searchable values"))?;
+    let sandbox = Sandbox::new(program);
+    let cache = FileCache::new(cached_files, index.clone(), sandbox.clone(), commands.clone());
+    let cache = cache.with_replicas(replica_files.clone()).with_tasks(tasks);
+    let sources = (index.clone(), own_files.clone(), cache.clone());
+    values::start(data, config.search, sources, sandbox.clone(), tasks)
+        .map_err(system_error("deleting the searchable values"))?;
 
-    let publisher = Publisher::new(index.clone(), readers, own, commands.clone()).with_tasks(tasks);
+    let publisher =
+        Publisher::new(index.clone(), sandbox, own_files, commands.clone()).with_tasks(tasks);
     let parts = ReplicasParts {
         settings,
-        files,
+        files: replica_files,
         index: index.clone(),
         publisher: publisher.clone(),
         cache: cache.clone(),
@@ -51,7 +53,7 @@ pub(super) fn start(
         requests: network.replica_requests(),
     };
     let replicas = Replicas::start(data, parts, tasks.clone());
-    let replicas = replicas.map_err(system("opening the replicas"))?;
+    let replicas = replicas.map_err(system_error("opening the replicas"))?;
 
     network.serve_files(replicas.service());
     replicas::exchange::start(index, network, tasks);

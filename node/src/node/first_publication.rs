@@ -14,7 +14,7 @@ use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::Statement;
 use dela_store::{Reader, SledStore};
 
-use super::{Beginning, StartError, StartupIdentity, system};
+use super::{Beginning, StartError, StartupIdentity, system_error};
 
 /// Returns the first publication, and how the node begins: one that was restored from a backup
 /// and has never had peers does not wait for any. Nor does a rehearsal.
@@ -26,8 +26,9 @@ pub(super) fn prepare(
     mut beginning: Beginning,
 ) -> Result<(StartupPublication, Beginning), StartError> {
     let restored = Restored::pending(&config.data, &identity.agency, home.federation.id());
-    let restored = restored.map_err(system("reading the records of the restored backup"))?;
+    let restored = restored.map_err(system_error("reading the records of the restored backup"))?;
     if let Some(restored) = &restored {
+        // A node that has never had peers waits for none, and nor does a rehearsal.
         let has_had_peers = restored.may_be_outdated() || network.knows_others();
         if !has_had_peers || data_folder::is_rehearsal(&config.data) {
             beginning = Beginning::Anew;

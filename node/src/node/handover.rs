@@ -12,7 +12,7 @@ use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;
 
 use super::listener::Listener;
-use super::{StartError, system};
+use super::{StartError, system_error};
 
 /// A second handle to the listening socket, and the sign-in sessions.
 #[derive(Debug)]
@@ -25,7 +25,7 @@ impl Handover {
     /// Returns the socket for the restarted node.
     pub(super) fn resume(&self) -> Result<Listener, StartError> {
         self.sign_ins.discard_work();
-        self.listener.try_clone().map_err(system("resuming the HTTP listener"))
+        self.listener.try_clone().map_err(system_error("resuming the HTTP listener"))
     }
 }
 
@@ -39,16 +39,18 @@ pub(super) fn serve(
     stop: &CancellationToken,
 ) -> Result<(JoinHandle<io::Result<()>>, Handover), StartError> {
     let app = app.with_sign_ins(before.map(|before| before.sign_ins.clone()));
-    let serving = listener.try_clone().map_err(system("keeping the HTTP listener"))?;
+    let server_listener =
+        listener.try_clone().map_err(system_error("keeping the HTTP listener"))?;
     let handover = Handover { listener, sign_ins: app.sign_ins() };
 
     let stop = stop.clone();
     let server = tokio::spawn(async move {
+        // Requests wait for the driver's first status, which has the node's addresses.
         if live.changed().await.is_err() {
             // The driver has ended, and reports why.
             return Ok(());
         }
-        serving.serve(app, stop).await
+        server_listener.serve(app, stop).await
     });
     Ok((server, handover))
 }

@@ -12,7 +12,7 @@ use dela_http::App;
 use tokio::net::TcpSocket;
 use tokio_util::sync::CancellationToken;
 
-use super::{StartError, system};
+use super::{StartError, system_error};
 
 /// The listen backlog. A flood would fill a shorter one, and other clients would then have to retry
 /// a second later.
@@ -49,7 +49,7 @@ impl Listener {
             Self::Tcp(listener) => listener
                 .local_addr()
                 .map(HttpEndpoint::Tcp)
-                .map_err(system("reading the HTTP listener's address")),
+                .map_err(system_error("reading the HTTP listener's address")),
             Self::Socket { path, .. } => Ok(HttpEndpoint::Socket(path.clone())),
         }
     }

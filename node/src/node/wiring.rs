@@ -27,7 +27,7 @@ use dela_os::subprocess::Program;
 use dela_protocol::id::AgencyId;
 use tokio::sync::mpsc;
 
-use super::{StartError, system};
+use super::{StartError, system_error};
 
 /// The inputs that all these services share.
 #[derive(Clone, Copy)]
@@ -44,14 +44,14 @@ impl Wiring<'_> {
         index: &Index,
         commands: &mpsc::Sender<Command>,
         keys: Keys,
-        place: &SwitchSettings,
+        switch_settings: &SwitchSettings,
     ) -> Result<Council, StartError> {
         let Self { config, outbound, tasks } = self;
         let contact = config.public_url.clone();
         let domains =
             Domains::open(&config.data, config.source_networks()?, contact, tasks.token())
                 .with_outbound(outbound.clone());
-        Ok(Council::new(index.clone(), commands.clone(), keys, place.clone(), domains))
+        Ok(Council::new(index.clone(), commands.clone(), keys, switch_settings.clone(), domains))
     }
 
     /// Starts the link checker, which is idle unless the publisher has turned it on.
@@ -88,7 +88,7 @@ impl Wiring<'_> {
         let Self { config, outbound, tasks } = self;
         let sources =
             Sources::open(&config.data.join(data_folder::SOURCES), publisher.shares().clone())
-                .map_err(system("opening the sources"))?;
+                .map_err(system_error("opening the sources"))?;
         let networks = config.source_networks()?;
         let contact = config.public_url.clone();
         let access = SourceAccess { networks, contact, ..SourceAccess::default() };
@@ -108,15 +108,16 @@ impl Wiring<'_> {
         self,
         app: App,
         details: &OwnDetails,
-        (mut access, program): (JobAccess, Program),
+        mut job_access: JobAccess,
+        program: Program,
     ) -> Result<App, StartError> {
         let Self { config, tasks, .. } = self;
-        access.program = Some(program);
-        let jobs = Jobs::start(access, app.index.clone(), app.publisher.clone(), tasks);
-        let app = app.with_jobs(jobs.map_err(system("opening the jobs"))?);
+        job_access.program = Some(program);
+        let jobs = Jobs::start(job_access, app.index.clone(), app.publisher.clone(), tasks);
+        let app = app.with_jobs(jobs.map_err(system_error("opening the jobs"))?);
 
         let inbox = Inbox::open(config.data.join(data_folder::INBOX));
-        let inbox = inbox.map_err(system("opening the inbox"))?;
+        let inbox = inbox.map_err(system_error("opening the inbox"))?;
         tasks.spawn("inbox cleanup", inbox.clone().tidy(tasks.token()));
         let app = app.with_inbox(inbox).with_data_folder(DataFolder::new(&config.data));
         let app = app.with_own_details(details.clone()).with_task_monitor(tasks.monitor().clone());

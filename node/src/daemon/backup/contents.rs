@@ -15,11 +15,11 @@ use dela_os::data_folder;
 use dela_os::stored_file::{StoredFile, hash_in_name};
 use dela_protocol::id::FileId;
 
-use super::archive::ArchiveWriter;
+use super::archive::{ArchiveWriter, Hashes};
 use super::overwrite::{self, RescuedEdition};
 use super::reader::{Discard, Source};
 use super::snapshot::{Content, Item, Snapshot};
-use super::{BackupError, BackupMetadata, CATALOGUE, Keys, LABEL, SAVED_TOKENS, at};
+use super::{BackupError, BackupMetadata, CATALOGUE, Keys, LABEL, SAVED_TOKENS, file_error};
 
 /// The contents of a backup.
 pub(super) struct BackupContents<'a> {
@@ -77,20 +77,21 @@ impl BackupContents<'_> {
     pub(super) fn write_file(&self, file: &Path) -> Result<String, BackupError> {
         // Another agency may be writing to the same name, or have a backup called `FILE.new`.
         let draft = atomic_file::with_suffix(file, &format!(".{}.new", self.label.agency.short()));
-        let out = lock_draft(&draft).map_err(at(file))?;
+        let out = lock_draft(&draft).map_err(file_error(file))?;
 
         let write = || {
-            let (_, warnings) = self.write(&out).map_err(at(file))?;
-            out.sync_all().map_err(at(file))?;
-            if !Source::open(&draft)?.read(&mut Discard).is_ok_and(|read| read.is_intact()) {
+            let (_, warnings) = self.write(&out).map_err(file_error(file))?;
+            out.sync_all().map_err(file_error(file))?;
+            let read_back = Source::open(&draft)?.read(&mut Discard);
+            if !read_back.is_ok_and(|integrity| integrity.is_intact()) {
                 let why = "the backup differs from what was written; check the disk";
-                return Err(at(file)(io::Error::other(why)));
+                return Err(file_error(file)(io::Error::other(why)));
             }
 
-            // Writing may have taken hours.
+            // Writing may have taken hours, so the file to replace is checked again.
             overwrite::check(file, &self.keys.agency)?;
-            fs::rename(&draft, file).map_err(at(file))?;
-            atomic_file::sync_folder(atomic_file::folder_of(file)).map_err(at(file))?;
+            fs::rename(&draft, file).map_err(file_error(file))?;
+            atomic_file::sync_folder(atomic_file::folder_of(file)).map_err(file_error(file))?;
             Ok(warnings)
         };
 
@@ -190,42 +191,29 @@ impl BackupContents<'_> {
         archive: &mut ArchiveWriter<W>,
         compressed: &BTreeSet<PathBuf>,
     ) -> io::Result<String> {
-        let mut intact = BTreeSet::new();
-        // The editions that need a copy at their own path, such as in the trash, by hash.
-        let mut unshared = BTreeMap::new();
-        for name in &self.snapshot.missing {
-            unshared.extend(hash_in_name(name).map(|named| (named, name.display().to_string())));
-        }
-
-        for (name, hash) in &archive.hashes {
-            let named = hash_in_name(name);
-            let is_in_trash = name.starts_with(data_folder::TRASH);
-            let is_intact = named == Some(*hash) || compressed.contains(name);
-            if is_intact && (is_in_trash || name.starts_with(data_folder::FILES)) {
-                intact.extend(named);
-            } else if is_in_trash || (name.starts_with(data_folder::HELD) && !is_intact) {
-                unshared.extend(named.map(|named| (named, name.display().to_string())));
-            }
-        }
+        let EditionSurvey { intact, unshared_paths } =
+            self.survey_editions(&archive.hashes, compressed);
 
         // A signed edition is lost unless the shared files or the trash have its intact bytes.
         let mut lost = self.editions.clone();
         lost.retain(|hash, _| !intact.contains(hash));
-        let signed: BTreeSet<FileId> = lost.keys().copied().collect();
-        for (hash, path) in &unshared {
+        let lost_signed: BTreeSet<FileId> = lost.keys().copied().collect();
+        for (hash, path) in &unshared_paths {
             lost.entry(*hash).or_insert_with(|| path.clone());
         }
 
         let mut warnings = String::new();
         // This removes the editions that it finds from `lost`.
         let rescued = match self.earlier {
-            Some(earlier) => overwrite::rescue(earlier, &mut lost)?,
+            Some(earlier) => overwrite::rescue_editions(earlier, &mut lost)?,
             None => Vec::new(),
         };
         for RescuedEdition { hash, name, bytes } in rescued {
-            let shared = signed.contains(&hash).then(|| format!("{}/{hash}", data_folder::FILES));
-            for place in shared.iter().chain(unshared.get(&hash)) {
-                archive.add_file(place, &bytes.reopen()?)?;
+            if lost_signed.contains(&hash) {
+                archive.add_file(format!("{}/{hash}", data_folder::FILES), &bytes.reopen()?)?;
+            }
+            if let Some(path) = unshared_paths.get(&hash) {
+                archive.add_file(path, &bytes.reopen()?)?;
             }
             let _ =
                 writeln!(warnings, "warning: an edition of {name} is missing or damaged; {KEPT}");
@@ -238,12 +226,37 @@ impl BackupContents<'_> {
         Ok(warnings)
     }
 
+    /// Compares the editions that have been written with the hashes in their names.
+    fn survey_editions(&self, written: &Hashes, compressed: &BTreeSet<PathBuf>) -> EditionSurvey {
+        let mut survey = EditionSurvey::default();
+        for path in &self.snapshot.missing {
+            if let Some(hash) = hash_in_name(path) {
+                survey.unshared_paths.insert(hash, path.display().to_string());
+            }
+        }
+
+        for (path, written_hash) in written {
+            let Some(hash) = hash_in_name(path) else { continue };
+            // A compressed edition has another hash, but was verified when it was written.
+            let is_intact = hash == *written_hash || compressed.contains(path);
+            let is_in_trash = path.starts_with(data_folder::TRASH);
+            if is_intact && (is_in_trash || path.starts_with(data_folder::FILES)) {
+                survey.intact.insert(hash);
+            } else if !is_intact && (is_in_trash || path.starts_with(data_folder::HELD)) {
+                survey.unshared_paths.insert(hash, path.display().to_string());
+            }
+        }
+        survey
+    }
+
     /// Adds the earlier backup's copies of the damaged state files.
     fn rescue_state<W: Write>(&self, archive: &mut ArchiveWriter<W>) -> io::Result<String> {
         let damaged = &self.snapshot.damaged;
         let names = [damaged.as_slice(), &self.snapshot.restarted].concat();
-        let rescued = self.earlier.map(|earlier| overwrite::rescue_state(earlier, &names));
-        let rescued = rescued.transpose()?.unwrap_or_default();
+        let rescued = match self.earlier {
+            Some(earlier) => overwrite::rescue_state(earlier, &names)?,
+            None => BTreeMap::new(),
+        };
 
         let mut warnings = String::new();
         for name in damaged {
@@ -259,9 +272,9 @@ impl BackupContents<'_> {
         // copy is stored under another path.
         for name in &self.snapshot.restarted {
             if let Some(bytes) = rescued.get(name) {
-                let place = Path::new(overwrite::BEFORE_DAMAGE).join(name);
-                archive.add(&place, bytes, 0o600)?;
-                let _ = writeln!(warnings, "note: {KEPT} as {}", place.display());
+                let copy_path = Path::new(overwrite::BEFORE_DAMAGE).join(name);
+                archive.add(&copy_path, bytes, 0o600)?;
+                let _ = writeln!(warnings, "note: {KEPT} as {}", copy_path.display());
             }
             let name = name.display();
             let _ = writeln!(
@@ -271,6 +284,15 @@ impl BackupContents<'_> {
         }
         Ok(warnings)
     }
+}
+
+/// The state of the editions in a backup.
+#[derive(Default)]
+struct EditionSurvey {
+    /// The editions that are intact among the shared files or in the trash.
+    intact: BTreeSet<FileId>,
+    /// The editions that need a copy at their own path, such as in the trash.
+    unshared_paths: BTreeMap<FileId, String>,
 }
 
 fn intact_compressed_edition(name: &Path, file: &File) -> Option<StoredFile> {
@@ -285,8 +307,8 @@ pub(super) fn lock_draft(draft: &Path) -> io::Result<File> {
     // Some network file systems have no locks. The verification then finds an overlap.
     let is_taken = matches!(file.try_lock(), Err(fs::TryLockError::WouldBlock));
     // The other backup may have finished since the file was opened.
-    let present = unless_missing(fs::metadata(draft))?.map(|metadata| metadata.ino());
-    if is_taken || present != Some(file.metadata()?.ino()) {
+    let inode_at_path = unless_missing(fs::metadata(draft))?.map(|metadata| metadata.ino());
+    if is_taken || inode_at_path != Some(file.metadata()?.ino()) {
         return Err(io::Error::other("another backup is being written to it; wait for that one"));
     }
     file.set_len(0)?;

@@ -17,7 +17,7 @@ use dela_os::data_folder::{self, BEFORE_RESTORE};
 use dela_os::{disk, transfer};
 use dela_protocol::time::Timestamp;
 
-use super::{BackupError, at, is_identity_file, names};
+use super::{BackupError, file_error, is_identity_file, sorted_names};
 
 /// The name of the draft in the data folder.
 const RESTORING: &str = "restoring";
@@ -47,6 +47,7 @@ impl Draft {
         let draft = Self { path: data.join(RESTORING), data, volumes };
         draft.delete()?;
         fs::create_dir(&draft.path)?;
+        // Each other volume has its own part of the draft, to which the draft has a link.
         for volume in &draft.volumes {
             fs::create_dir(volume.join(ON_VOLUME))?;
             symlink(
@@ -80,13 +81,13 @@ impl Draft {
         for (name, bytes) in bytes {
             let volume = self.volumes.iter().find(|volume| **volume == self.data.join(name));
             let volume = volume.unwrap_or(&self.data);
-            let device = volume.metadata().map_err(at(volume))?.dev();
+            let device = volume.metadata().map_err(file_error(volume))?.dev();
             let (_, needed) = by_device.entry(device).or_insert((volume, 0));
             *needed = needed.saturating_add(*bytes);
         }
 
         for (volume, needed) in by_device.into_values() {
-            let (free, _) = disk::space(volume).map_err(at(volume))?;
+            let (free, _) = disk::space(volume).map_err(file_error(volume))?;
             if free < needed {
                 return Err(BackupError::NoRoomToRestore { path: volume.to_owned(), needed, free });
             }
@@ -97,53 +98,65 @@ impl Draft {
     /// Moves the node's data out of the way, and returns the folders that now have them. The operator's
     /// own files stay, unless the backup has the same names.
     pub(super) fn set_old_contents_aside(&self, now: Timestamp) -> io::Result<Vec<PathBuf>> {
-        let mut old = names(&self.data)?;
+        let mut old = sorted_names(&self.data)?;
         old.retain(|name| name != RESTORING && name != STORE_LOCK);
         old.retain(|name| data_folder::is_declared_at_top(name) || self.path.join(name).exists());
         // Without this statement, no node starts on what an interruption leaves.
         old.sort_by_key(|name| name != identity::INCEPTION);
 
         let aside_name = format!("{BEFORE_RESTORE}{}", now.to_string().replace(':', ""));
-        let mut aside = Vec::new();
+        let mut aside_folders = Vec::new();
         for name in old {
-            let path = self.data.join(&name);
-            let is_linked_folder = path.is_symlink() && path.is_dir();
-            if !is_linked_folder {
-                match move_into(&path, &self.data.join(&aside_name), &mut aside) {
-                    Err(error) if is_mount_point(&error) && path.is_dir() => {}
-                    moved => {
-                        moved?;
-                        continue;
-                    }
-                }
-            }
-            for inside in names(&path)?.into_iter().filter(|inside| inside != ON_VOLUME) {
-                move_into(&path.join(inside), &path.join(&aside_name), &mut aside)?;
+            self.set_aside(&name, &aside_name, &mut aside_folders)?;
+        }
+        aside_folders.iter().try_for_each(|folder| atomic_file::sync_folder(folder))?;
+        Ok(aside_folders)
+    }
+
+    /// Moves an entry of the data folder into a folder called `aside_name`, and notes new such folders.
+    fn set_aside(
+        &self,
+        name: &str,
+        aside_name: &str,
+        created: &mut Vec<PathBuf>,
+    ) -> io::Result<()> {
+        let path = self.data.join(name);
+        let is_linked_folder = path.is_symlink() && path.is_dir();
+        if !is_linked_folder {
+            let moved = move_into(&path, &self.data.join(aside_name), created);
+            let is_mounted_folder = moved.as_ref().is_err_and(is_mount_point) && path.is_dir();
+            if !is_mounted_folder {
+                return moved;
             }
         }
-        aside.iter().try_for_each(|folder| atomic_file::sync_folder(folder))?;
-        Ok(aside)
+
+        // A folder on another volume stays in place, and its contents are set aside within it.
+        for child in sorted_names(&path)?.into_iter().filter(|child| child != ON_VOLUME) {
+            move_into(&path.join(child), &path.join(aside_name), created)?;
+        }
+        Ok(())
     }
 
     /// Moves the unpacked files into the data folder. The inception statement comes last, because it
     /// makes the folder an agency. Returns the names given to files whose own names were taken.
     pub(super) fn place(&self) -> io::Result<Vec<String>> {
         let mut renamed = Vec::new();
-        let mut all = names(&self.path)?;
-        all.sort_by_key(|name| name == identity::INCEPTION);
+        let mut names = sorted_names(&self.path)?;
+        // The inception statement comes last, because it makes the folder an agency.
+        names.sort_by_key(|name| name == identity::INCEPTION);
 
-        for name in all {
+        for name in names {
             let source = self.path.join(&name).canonicalize()?;
             let target = self.data.join(&name);
             // An existing folder, such as a mounted disk, receives the backup's files.
-            if target.is_dir() && source.is_dir() && merge(&source, &target)? {
+            if target.is_dir() && source.is_dir() && move_missing_entries(&source, &target)? {
                 continue;
             }
 
             if target.exists() && !is_identity_file(&name) {
-                let beside = format!("{name}.restored");
-                transfer::transfer(&source, &self.data.join(&beside))?;
-                renamed.push(beside);
+                let other_name = format!("{name}.restored");
+                transfer::transfer(&source, &self.data.join(&other_name))?;
+                renamed.push(other_name);
             } else {
                 fs::rename(source, target)?;
             }
@@ -168,10 +181,11 @@ fn move_into(path: &Path, folder: &Path, created: &mut Vec<PathBuf>) -> io::Resu
 }
 
 /// Moves into `target` the entries of a folder that it lacks. Returns whether that was all.
-fn merge(folder: &Path, target: &Path) -> io::Result<bool> {
-    for name in names(folder)?.into_iter().filter(|name| !target.join(name).exists()) {
+fn move_missing_entries(folder: &Path, target: &Path) -> io::Result<bool> {
+    for name in sorted_names(folder)?.into_iter().filter(|name| !target.join(name).exists()) {
         let from = folder.join(&name);
         let to = target.join(&name);
+        // Nothing can be renamed to another volume, so it is copied there.
         match fs::rename(&from, &to) {
             Err(error) if error.kind() == ErrorKind::CrossesDevices && from.is_file() => {
                 fs::copy(&from, &to)?;
@@ -181,11 +195,12 @@ fn merge(folder: &Path, target: &Path) -> io::Result<bool> {
             Err(error) if error.kind() == ErrorKind::CrossesDevices => {
                 fs::create_dir(&to)?;
                 fs::set_permissions(&to, from.metadata()?.permissions())?;
-                merge(&from, &to)?;
+                move_missing_entries(&from, &to)?;
             }
             moved => moved?,
         }
     }
     atomic_file::sync_folder(target)?;
-    Ok(fs::remove_dir(folder).is_ok())
+    let has_moved_all = fs::remove_dir(folder).is_ok();
+    Ok(has_moved_all)
 }

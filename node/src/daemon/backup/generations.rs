@@ -17,7 +17,7 @@ use dela_core::ops::backup::BackupReceipt;
 use dela_os::data_folder::went_back::WentBack;
 use dela_os::disk;
 
-use super::{BackupArgs, BackupError, BackupMetadata, at, names, overwrite};
+use super::{BackupArgs, BackupError, BackupMetadata, file_error, overwrite, sorted_names};
 
 /// How many are kept unless `--keep` is given: two weeks of nightly backups.
 const KEPT_BY_DEFAULT: u32 = 14;
@@ -49,24 +49,29 @@ impl Generations {
             return Ok(None);
         }
         if folder == Path::new("-") || folder.is_file() {
-            return Err(at(&folder)(std::io::Error::other("--keep needs a folder")));
+            return Err(file_error(&folder)(std::io::Error::other("--keep needs a folder")));
         }
-        fs::DirBuilder::new().recursive(true).mode(0o700).create(&folder).map_err(at(&folder))?;
+        fs::DirBuilder::new()
+            .recursive(true)
+            .mode(0o700)
+            .create(&folder)
+            .map_err(file_error(&folder))?;
 
-        let own = label.agency.short();
-        let prefix = format!("dela-{own}-");
+        let short_id = label.agency.short();
+        let prefix = format!("dela-{short_id}-");
+        let draft_suffix = format!(".tar.{short_id}.new");
         let mut numbered: Vec<(u64, String)> = Vec::new();
-        for name in names(&folder).map_err(at(&folder))? {
+        for name in sorted_names(&folder).map_err(file_error(&folder))? {
             if let Some((agency, number)) = parse_name(&name)
-                && agency == own
+                && agency == short_id
             {
                 numbered.push((number, name));
-            } else if name.starts_with(&prefix) && name.ends_with(&format!(".tar.{own}.new")) {
-                // This is the draft of an unfinished backup.
-                delete_abandoned(&folder.join(&name)).map_err(at(&folder))?;
+            } else if name.starts_with(&prefix) && name.ends_with(&draft_suffix) {
+                delete_abandoned_draft(&folder.join(&name)).map_err(file_error(&folder))?;
             }
         }
 
+        // The newest backup has the highest number, and comes first.
         numbered.sort_unstable_by(|one, other| other.cmp(one));
         let number = numbered.first().map_or(1, |(newest, _)| newest.saturating_add(1));
         let next = folder.join(format!("{prefix}{number:06}-{}.tar", Day::of(label.made_at)));
@@ -115,10 +120,11 @@ impl Generations {
         supersedes: Supersedes<'_>,
     ) -> Result<(), BackupError> {
         let check = || require_room(&self.folder, bytes);
+        // Backups that would be deleted afterwards can go first, but never the latest.
         if check().is_err() && !has_gone_back(data) {
             let older = self.surplus().filter(|path| self.newest() != Some(path));
             for path in older.filter(|path| supersedes(path).is_ok()) {
-                fs::remove_file(path).map_err(at(path))?;
+                fs::remove_file(path).map_err(file_error(path))?;
             }
         }
         check()
@@ -132,7 +138,7 @@ impl Generations {
         receipt: &mut BackupReceipt,
     ) -> Result<String, BackupError> {
         let mut warnings = String::new();
-        let is_pruned = !has_gone_back(data);
+        let may_delete = !has_gone_back(data);
         for path in &self.ahead {
             let _ = writeln!(
                 warnings,
@@ -143,12 +149,12 @@ impl Generations {
         }
 
         for path in self.surplus() {
-            if !is_pruned {
+            if !may_delete {
                 warnings += "note: no earlier backup is deleted until you run `dela resume`\n";
                 break;
             }
             match supersedes(path) {
-                Ok(()) => fs::remove_file(path).map_err(at(path))?,
+                Ok(()) => fs::remove_file(path).map_err(file_error(path))?,
                 Err(why) => {
                     let _ = writeln!(warnings, "warning: an old backup is kept: {why}");
                 }
@@ -158,7 +164,7 @@ impl Generations {
         let newest_first = (0..).zip([&self.next].into_iter().chain(self.rotating()));
         for (age, path) in newest_first.filter(|(_, path)| path.exists()) {
             // The number of further backups that are made before this one is deleted.
-            let outlasts = self.keep.checked_sub(age).filter(|count| is_pruned && *count > 0);
+            let outlasts = (may_delete && age < self.keep).then(|| self.keep - age);
             let made_at = overwrite::made_at(path).unwrap_or_else(dela_os::clock::now);
             receipt.note_kept(path, made_at, outlasts);
         }
@@ -168,7 +174,7 @@ impl Generations {
 
 /// Fails unless a folder's disk has room for a backup of this size, without becoming nearly full.
 pub(super) fn require_room(folder: &Path, bytes: u64) -> Result<(), BackupError> {
-    let (free, total) = disk::space(folder).map_err(at(folder))?;
+    let (free, total) = disk::space(folder).map_err(file_error(folder))?;
     let needed = bytes.saturating_add(FREE_BYTES_MIN.min(total / 10));
     if free < needed {
         return Err(BackupError::NoRoom { path: folder.to_owned(), needed, free });
@@ -184,7 +190,7 @@ fn parse_name(name: &str) -> Option<(&str, u64)> {
 
 /// Returns the newest dated backup of each agency in a folder, by the agency's short id.
 pub(super) fn newest_of_each_agency(folder: &Path) -> std::io::Result<BTreeMap<String, PathBuf>> {
-    let names = names(folder)?;
+    let names = sorted_names(folder)?;
     let mut dated: Vec<_> =
         names.iter().filter_map(|name| Some((parse_name(name)?, name))).collect();
     // The last one of an agency stays in the map.
@@ -200,7 +206,7 @@ fn has_gone_back(data: &Path) -> bool {
 }
 
 /// Deletes the draft of a backup that was interrupted. One that is being written is locked.
-fn delete_abandoned(draft: &Path) -> std::io::Result<()> {
+fn delete_abandoned_draft(draft: &Path) -> std::io::Result<()> {
     let is_free = fs::File::open(draft).is_ok_and(|file| file.try_lock().is_ok());
     if is_free { fs::remove_file(draft) } else { Ok(()) }
 }

@@ -19,7 +19,7 @@ use dela_protocol::record::RecordKind;
 use zeroize::Zeroizing;
 
 use super::reader::{Entry, Integrity, ReadError, Sink};
-use super::{BackupError, BackupMetadata, at, is_identity_file};
+use super::{BackupError, BackupMetadata, file_error, is_identity_file};
 
 /// The folder with each agency's signed removals.
 const REMOVAL_STATEMENTS: &str = "removal-statements";
@@ -33,7 +33,7 @@ pub(super) struct Inspection {
     identity: BTreeMap<PathBuf, Zeroizing<Vec<u8>>>,
     records: Option<File>,
     /// Whether each edition and each state file is well formed.
-    is_sound: BTreeMap<PathBuf, bool>,
+    is_well_formed: BTreeMap<PathBuf, bool>,
 }
 
 /// What a backup has, and what is wrong with it.
@@ -53,7 +53,7 @@ impl Sink for Inspection {
     }
 
     fn file(&mut self, entry: &Entry, content: &mut dyn Read) -> Result<(), BackupError> {
-        self.add(&entry.name, content).map_err(at(&std::env::temp_dir()))
+        self.add(&entry.name, content).map_err(file_error(&std::env::temp_dir()))
     }
 }
 
@@ -67,7 +67,7 @@ impl Inspection {
             return Ok(());
         }
         if let Some(hash) = edition_in(name) {
-            self.is_sound.insert(name.to_owned(), stream_has_hash(content, &hash)?);
+            self.is_well_formed.insert(name.to_owned(), stream_has_hash(content, &hash)?);
             return Ok(());
         }
 
@@ -79,7 +79,7 @@ impl Inspection {
         let mut bytes = Zeroizing::new(Vec::new());
         content.take(state_file::BYTES_MAX).read_to_end(&mut bytes)?;
         if let Some(encoding) = encoding {
-            self.is_sound.insert(name.to_owned(), encoding.verify(&bytes).is_ok());
+            self.is_well_formed.insert(name.to_owned(), encoding.verify(&bytes).is_ok());
         }
         if is_identity {
             self.identity.insert(name.to_owned(), bytes);
@@ -98,7 +98,7 @@ impl Inspection {
     /// Checks the keys and the records, and that every signed edition has its bytes.
     pub(super) fn finish(self, integrity: Integrity) -> Result<Findings, ReadError> {
         let Integrity { label, mut changed, fault, has_hashes } = integrity;
-        let scratch = self.write_identity().map_err(at(&std::env::temp_dir()))?;
+        let scratch = self.write_identity().map_err(file_error(&std::env::temp_dir()))?;
         let agency = identity::stated(scratch.path()).map_err(|_| {
             ReadError::Invalid("its key statements are damaged or missing".to_owned())
         })?;
@@ -107,7 +107,7 @@ impl Inspection {
         }
 
         // A shared edition is reported by its file's name below, unless the trash has a copy.
-        let malformed = self.is_sound.iter().filter(|(_, is_sound)| !**is_sound);
+        let malformed = self.is_well_formed.iter().filter(|(_, is_well_formed)| !**is_well_formed);
         let malformed = malformed.map(|(name, _)| name.clone());
         changed.extend(malformed.filter(|name| !name.starts_with(data_folder::FILES)));
         let mut damage: Vec<String> = fault.into_iter().map(str::to_owned).collect();
@@ -116,6 +116,7 @@ impl Inspection {
         }
 
         if let Err(error) = key_check::verify(scratch.path(), None) {
+            // The temporary folder's path would mean nothing to the operator.
             let error = error.to_string().replace(&format!("{}/", scratch.path().display()), "");
             damage.push(format!("the keys in the backup are unusable: {error}"));
         }
@@ -147,8 +148,12 @@ impl Inspection {
     }
 
     fn missing_editions(&self, signed: BTreeMap<FileId, String>) -> Vec<String> {
-        let sound = self.is_sound.iter().filter(|(_, is_sound)| **is_sound).map(|(name, _)| name);
-        let shared = sound.filter(|name| !name.starts_with(data_folder::HELD));
+        let well_formed = self
+            .is_well_formed
+            .iter()
+            .filter(|(_, is_well_formed)| **is_well_formed)
+            .map(|(name, _)| name);
+        let shared = well_formed.filter(|name| !name.starts_with(data_folder::HELD));
         let intact: BTreeSet<FileId> = shared.filter_map(|name| edition_in(name)).collect();
 
         let missing = signed.into_iter().filter(|(hash, _)| !intact.contains(hash));

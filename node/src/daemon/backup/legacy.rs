@@ -26,7 +26,8 @@ pub(super) fn convert(turtle: &Path, agency: AgencyId, to: &Path) -> Result<(), 
     match import::read(&turtle, &options, &agency) {
         Ok(imported) => {
             let entries = imported.entries.iter();
-            statements.extend(entries.map(|it| Statement::describe(it.kind, &it.description)));
+            statements
+                .extend(entries.map(|entry| Statement::describe(entry.kind, &entry.description)));
         }
         // An agency may have notes and no datasets, which the importer does not accept as a
         // catalogue.
@@ -63,14 +64,15 @@ fn notes_and_profile(turtle: &[u8], agency: AgencyId) -> Result<Vec<Statement>, 
 fn with_blank_nodes(subjects: &BTreeMap<Node, Vec<Triple>>, iri: &str) -> Vec<Triple> {
     let mut triples = Vec::new();
     let mut seen = BTreeSet::new();
-    let mut next = vec![Node::Iri(iri.to_owned())];
-    while let Some(subject) = next.pop() {
+    let mut pending = vec![Node::Iri(iri.to_owned())];
+    while let Some(subject) = pending.pop() {
         for triple in subjects.get(&subject).into_iter().flatten() {
-            let blank = triple.2.as_node().filter(|node| node.iri().is_none());
+            let (_, _, object) = triple;
+            let blank = object.as_node().filter(|node| node.iri().is_none());
             if let Some(node) = blank
                 && seen.insert(node.clone())
             {
-                next.push(node);
+                pending.push(node);
             }
             triples.push(triple.clone());
         }

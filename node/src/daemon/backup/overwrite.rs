@@ -17,7 +17,7 @@ use dela_protocol::time::Timestamp;
 use serde::Deserialize;
 use tar::Archive;
 
-use super::{BackupError, BackupMetadata, LABEL, at, is_backup, is_identity_file};
+use super::{BackupError, BackupMetadata, LABEL, file_error, is_backup, is_identity_file};
 
 /// The most bytes that are read of a label or a key statement. Both take less than a few kilobytes.
 const ENTRY_BYTES_MAX: u64 = 64 * 1024;
@@ -44,7 +44,7 @@ pub(super) fn check(path: &Path, agency: &Agency) -> Result<bool, BackupError> {
         return Err(BackupError::Taken(path.to_owned()));
     }
 
-    let mut entries = read_start(path).map_err(at(path))?;
+    let mut entries = read_label_and_statements(path).map_err(file_error(path))?;
     let label = entries.get(LABEL).and_then(|label| serde_json::from_slice(label).ok());
     let BackupOwner { agency: owner } =
         label.ok_or_else(|| BackupError::UnknownOwner(path.to_owned()))?;
@@ -52,10 +52,11 @@ pub(super) fn check(path: &Path, agency: &Agency) -> Result<bool, BackupError> {
         return Err(BackupError::OtherAgency { path: path.to_owned(), owner, own: agency.id() });
     }
 
-    let names = core::iter::once(identity::INCEPTION.to_owned());
-    let names = names.chain((1..usize::MAX).map(identity::rotation_name));
-    let stated = Agency::open(names.map_while(|name| entries.remove(&name)).collect());
-    if stated.is_ok_and(|stated| stated.preferred(agency).is_gt()) {
+    // A backup from after a key change has statements that take precedence over the agency's.
+    let rotation_names = (1..usize::MAX).map(identity::rotation_name);
+    let statement_names = core::iter::once(identity::INCEPTION.to_owned()).chain(rotation_names);
+    let backed_up = Agency::open(statement_names.map_while(|name| entries.remove(&name)).collect());
+    if backed_up.is_ok_and(|backed_up| backed_up.preferred(agency).is_gt()) {
         return Err(BackupError::NewerKeys(path.to_owned()));
     }
     Ok(true)
@@ -64,7 +65,9 @@ pub(super) fn check(path: &Path, agency: &Agency) -> Result<bool, BackupError> {
 /// Fails if the data folder was restored from an older backup than the one at `path`, and so does not
 /// continue it.
 pub(super) fn check_ancestry(path: &Path, data: &Path) -> Result<(), BackupError> {
-    let Some(restore_point) = RestorePoint::read(data).map_err(at(data))? else { return Ok(()) };
+    let Some(restore_point) = RestorePoint::read(data).map_err(file_error(data))? else {
+        return Ok(());
+    };
     let bytes_of = |name| {
         let mut bytes = Vec::new();
         read_entry(path, name, |entry| entry.take(ENTRY_BYTES_MAX).read_to_end(&mut bytes))?;
@@ -72,7 +75,13 @@ pub(super) fn check_ancestry(path: &Path, data: &Path) -> Result<(), BackupError
     };
     let label = serde_json::from_slice::<BackupMetadata>(&bytes_of(LABEL)?);
     let is_newer = label.is_ok_and(|label| label.made_at > restore_point.state_at);
-    if is_newer && serde_json::from_slice(&bytes_of(RESTORED_FROM)?).ok() != Some(restore_point) {
+    if !is_newer {
+        return Ok(());
+    }
+
+    // A backup that this node made after the restore has the same restore point.
+    let its_restore_point = serde_json::from_slice(&bytes_of(RESTORED_FROM)?).ok();
+    if its_restore_point != Some(restore_point) {
         return Err(BackupError::NotRestored(path.to_owned()));
     }
     Ok(())
@@ -92,7 +101,7 @@ pub(super) fn check_all(
 
 /// Returns the time of a backup, if its label can be read.
 pub(super) fn made_at(path: &Path) -> Option<Timestamp> {
-    let entries = read_start(path).ok()?;
+    let entries = read_label_and_statements(path).ok()?;
     Some(serde_json::from_slice::<BackupMetadata>(entries.get(LABEL)?).ok()?.made_at)
 }
 
@@ -102,10 +111,10 @@ fn read_entry<T>(
     name: &str,
     read: impl FnOnce(tar::Entry<'_, File>) -> io::Result<T>,
 ) -> Result<Option<T>, BackupError> {
-    let mut archive = Archive::new(File::open(path).map_err(at(path))?);
-    let mut entries = archive.entries_with_seek().map_err(at(path))?.map_while(Result::ok);
+    let mut archive = Archive::new(File::open(path).map_err(file_error(path))?);
+    let mut entries = archive.entries_with_seek().map_err(file_error(path))?.map_while(Result::ok);
     let found = entries.find(|entry| *entry.path_bytes() == *name.as_bytes());
-    found.map(read).transpose().map_err(at(path))
+    found.map(read).transpose().map_err(file_error(path))
 }
 
 /// Fails if the earlier backup at a path has entries that `records` lack, as after a reset of the
@@ -126,21 +135,22 @@ pub(super) fn check_records(
 }
 
 /// Reads the label and the key statements, with which a backup starts, as far as they are intact.
-fn read_start(path: &Path) -> io::Result<BTreeMap<String, Vec<u8>>> {
+fn read_label_and_statements(path: &Path) -> io::Result<BTreeMap<String, Vec<u8>>> {
     let mut archive = Archive::new(File::open(path)?);
-    let mut found = BTreeMap::new();
+    let mut contents = BTreeMap::new();
     for entry in archive.entries_with_seek()?.map_while(Result::ok) {
         let name = String::from_utf8_lossy(&entry.path_bytes()).into_owned();
         if name != LABEL && !is_identity_file(&name) {
             break;
         }
-        if !name.contains(".key") {
+        let is_secret_key = name.contains(".key");
+        if !is_secret_key {
             let mut content = Vec::new();
             entry.take(ENTRY_BYTES_MAX).read_to_end(&mut content)?;
-            found.insert(name, content);
+            contents.insert(name, content);
         }
     }
-    Ok(found)
+    Ok(contents)
 }
 
 /// An intact edition from the backup that is being replaced.
@@ -152,7 +162,7 @@ pub(super) struct RescuedEdition {
 
 /// Takes the `lost` editions out of an earlier backup, as far as that can be read. They wait next
 /// to it, because the data disk may be full.
-pub(super) fn rescue(
+pub(super) fn rescue_editions(
     earlier: &Path,
     lost: &mut BTreeMap<FileId, String>,
 ) -> io::Result<Vec<RescuedEdition>> {
@@ -178,6 +188,7 @@ pub(super) fn rescue(
             {
                 return Err(error);
             }
+            // The earlier copy is damaged too.
             _ => {}
         }
     }

@@ -12,7 +12,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tar::Archive;
 
 use super::archive::{self, END, Hashes, Hashing, SEAL};
-use super::{BackupError, BackupMetadata, LABEL, VERSION, at, names};
+use super::{BackupError, BackupMetadata, LABEL, VERSION, file_error, sorted_names};
 
 /// The longest label that is read.
 const LABEL_BYTES_MAX: u64 = 64 * 1024;
@@ -111,15 +111,15 @@ impl Source {
         if path.is_dir() {
             return Ok(Self::Folder(path.to_owned()));
         }
-        Ok(Self::Archive(Box::new(File::open(path).map_err(at(path))?)))
+        Ok(Self::Archive(Box::new(File::open(path).map_err(file_error(path))?)))
     }
 
     /// Passes the whole backup to a sink.
     pub(super) fn read(self, sink: &mut dyn Sink) -> Result<Integrity, ReadError> {
-        let mut reading = Reading { sink, found: Hashes::new() };
+        let mut reading = Reading { sink, computed_hashes: Hashes::new() };
         match self {
-            Self::Archive(input) => reading.archive(input),
-            Self::Folder(folder) => reading.folder(&folder),
+            Self::Archive(input) => reading.read_archive(input),
+            Self::Folder(folder) => reading.read_folder(&folder),
         }
     }
 }
@@ -127,34 +127,33 @@ impl Source {
 struct Reading<'a> {
     sink: &'a mut dyn Sink,
     /// The hashes of the files so far.
-    found: Hashes,
+    computed_hashes: Hashes,
 }
 
 impl Reading<'_> {
     /// Reads a whole archive, and checks its seal, which is the hash of all bytes before it.
-    fn archive(&mut self, input: impl Read) -> Result<Integrity, ReadError> {
+    fn read_archive(&mut self, input: impl Read) -> Result<Integrity, ReadError> {
         let mut archive = Archive::new(Hashing::new(BufReader::new(input)));
-        let mut integrity = self.entries(&mut archive)?;
+        let mut integrity = self.read_entries(&mut archive)?;
 
-        let is_sealed = integrity.label.is_sealed;
-        if is_sealed
-            && !has_its_seal(archive.into_inner(), &integrity.label)?
-            && integrity.is_intact()
-        {
+        let has_broken_seal =
+            integrity.label.is_sealed && !has_its_seal(archive.into_inner(), &integrity.label)?;
+        // Damage to a file breaks the seal too, and is already reported.
+        if has_broken_seal && integrity.is_intact() {
             integrity.fault = Some("the archive differs from what was written, outside its files");
         }
         Ok(integrity)
     }
 
     /// Reads an archive up to and including its list of hashes.
-    fn entries(&mut self, archive: &mut Archive<impl Read>) -> Result<Integrity, ReadError> {
+    fn read_entries(&mut self, archive: &mut Archive<impl Read>) -> Result<Integrity, ReadError> {
         let mut entries = archive.entries()?;
         let first = entries.next().ok_or_else(|| invalid("it is empty"))?;
         let first = first.map_err(|_| invalid(NO_LABEL))?;
         if *first.path_bytes() != *LABEL.as_bytes() {
             return Err(invalid(NO_LABEL));
         }
-        let label = self.label(first)?;
+        let label = self.read_label(first)?;
 
         for stored in entries {
             let stored = stored?;
@@ -168,59 +167,59 @@ impl Reading<'_> {
 
             let bytes = stored.size();
             if entry.name == Path::new(END) {
-                return self.compare(label, stored, bytes);
-            } else if kind.is_dir() && is_inside(&entry.name) {
+                return self.compare_with_listed_hashes(label, stored, bytes);
+            } else if kind.is_dir() && stays_within_folder(&entry.name) {
                 self.sink.folder(&entry)?;
-            } else if kind.is_file() && is_inside(&entry.name) {
-                self.file(entry, stored, bytes)?;
+            } else if kind.is_file() && stays_within_folder(&entry.name) {
+                self.read_file(entry, stored, bytes)?;
             } else {
-                return Err(irregular(&entry.name));
+                return Err(irregular_entry(&entry.name));
             }
         }
         Err(invalid(TRUNCATED))
     }
 
     /// Reads a backup that is a folder of files instead of an archive.
-    fn folder(&mut self, folder: &Path) -> Result<Integrity, ReadError> {
+    fn read_folder(&mut self, folder: &Path) -> Result<Integrity, ReadError> {
         let open = |name: &str| File::open(folder.join(name));
         let label = open(LABEL).map_err(|error| {
             invalid(&format!("name one backup, or a folder that has {LABEL} ({error})"))
         })?;
-        let label = self.label(label)?;
+        let label = self.read_label(label)?;
 
-        for name in names(folder)? {
+        for name in sorted_names(folder)? {
             if ![LABEL, END, SEAL].contains(&name.as_str()) {
-                self.path_in(folder, name.into())?;
+                self.read_path(folder, name.into())?;
             }
         }
 
         let end = open(END).map_err(|error| invalid(&format!("it lacks {END} ({error})")))?;
         let bytes = end.metadata()?.len();
-        self.compare(label, end, bytes)
+        self.compare_with_listed_hashes(label, end, bytes)
     }
 
     /// Reads a file, or a folder with all its contents.
-    fn path_in(&mut self, folder: &Path, name: PathBuf) -> Result<(), ReadError> {
+    fn read_path(&mut self, folder: &Path, name: PathBuf) -> Result<(), ReadError> {
         let path = folder.join(&name);
         let unreadable = |error: io::Error| invalid(&format!("{}: {error}", path.display()));
         let metadata = fs::symlink_metadata(&path).map_err(unreadable)?;
         let entry = Entry { name, mode: metadata.mode(), modified: metadata.modified()? };
 
         if metadata.is_file() {
-            return self.file(entry, File::open(&path).map_err(unreadable)?, metadata.len());
+            return self.read_file(entry, File::open(&path).map_err(unreadable)?, metadata.len());
         }
         if !metadata.is_dir() {
-            return Err(irregular(&entry.name));
+            return Err(irregular_entry(&entry.name));
         }
         self.sink.folder(&entry)?;
-        for inside in names(&path).map_err(unreadable)? {
-            self.path_in(folder, entry.name.join(inside))?;
+        for inside in sorted_names(&path).map_err(unreadable)? {
+            self.read_path(folder, entry.name.join(inside))?;
         }
         Ok(())
     }
 
     /// Parses a backup's metadata, and passes it to the sink as the first file.
-    fn label(&mut self, content: impl Read) -> Result<BackupMetadata, ReadError> {
+    fn read_label(&mut self, content: impl Read) -> Result<BackupMetadata, ReadError> {
         let mut text = Vec::new();
         content.take(LABEL_BYTES_MAX).read_to_end(&mut text)?;
         let label: BackupMetadata = serde_json::from_slice(&text).map_err(|_| invalid(NO_LABEL))?;
@@ -229,11 +228,11 @@ impl Reading<'_> {
         }
 
         self.sink.begin(&label)?;
-        self.file(own_entry(LABEL, &label), text.as_slice(), text.len() as u64)?;
+        self.read_file(metadata_entry(LABEL, &label), text.as_slice(), text.len() as u64)?;
         Ok(label)
     }
 
-    fn file(&mut self, entry: Entry, content: impl Read, bytes: u64) -> Result<(), ReadError> {
+    fn read_file(&mut self, entry: Entry, content: impl Read, bytes: u64) -> Result<(), ReadError> {
         let mut content = Hashing::new(EndOnError { inner: content, error: None });
         self.sink.file(&entry, &mut content)?;
         // The sink may not have needed all of it.
@@ -246,36 +245,39 @@ impl Reading<'_> {
         if content.count() < bytes {
             return Err(invalid(&format!("{TRUNCATED} ({name})")));
         }
-        self.found.insert(entry.name, content.hash());
+        self.computed_hashes.insert(entry.name, content.hash());
         Ok(())
     }
 
     /// Reads the list of hashes, and compares the files with it.
-    fn compare(
+    fn compare_with_listed_hashes(
         &mut self,
         label: BackupMetadata,
-        end: impl Read,
-        bytes: u64,
+        list: impl Read,
+        list_bytes: u64,
     ) -> Result<Integrity, ReadError> {
         let mut text = Vec::new();
-        end.take(END_BYTES_MAX).read_to_end(&mut text)?;
-        if (text.len() as u64) < bytes.min(END_BYTES_MAX) {
+        list.take(END_BYTES_MAX).read_to_end(&mut text)?;
+        if (text.len() as u64) < list_bytes.min(END_BYTES_MAX) {
             return Err(invalid(TRUNCATED));
         }
-        self.sink.file(&own_entry(END, &label), &mut text.as_slice())?;
+        self.sink.file(&metadata_entry(END, &label), &mut text.as_slice())?;
 
         // Releases up to 0.3.0 wrote an empty list.
         let has_hashes = label.is_sealed || !text.is_empty();
         let mut integrity = Integrity { label, changed: BTreeSet::new(), fault: None, has_hashes };
-        if !has_hashes || text == serde_json::to_vec(&self.found).map_err(io::Error::from)? {
+        if !has_hashes
+            || text == serde_json::to_vec(&self.computed_hashes).map_err(io::Error::from)?
+        {
             return Ok(integrity);
         }
 
         if let Ok(listed) = serde_json::from_slice::<Hashes>(&text) {
-            let paths = listed.keys().chain(self.found.keys());
-            let changed = paths.filter(|name| listed.get(*name) != self.found.get(*name));
+            let paths = listed.keys().chain(self.computed_hashes.keys());
+            let changed = paths.filter(|name| listed.get(*name) != self.computed_hashes.get(*name));
             integrity.changed = changed.cloned().collect();
         }
+        // The list differs from the computed one, so if no file has changed, the list itself has.
         if integrity.changed.is_empty() {
             integrity.fault = Some("the backup's list of checksums is damaged");
         }
@@ -318,7 +320,7 @@ impl<R: Read> Read for EndOnError<R> {
     }
 }
 
-fn own_entry(name: &str, label: &BackupMetadata) -> Entry {
+fn metadata_entry(name: &str, label: &BackupMetadata) -> Entry {
     Entry { name: name.into(), mode: 0o644, modified: time_of(label.made_at.as_millis() / 1_000) }
 }
 
@@ -326,7 +328,7 @@ fn time_of(seconds: u64) -> SystemTime {
     UNIX_EPOCH.checked_add(Duration::from_secs(seconds)).unwrap_or(UNIX_EPOCH)
 }
 
-fn is_inside(path: &Path) -> bool {
+fn stays_within_folder(path: &Path) -> bool {
     path.components().all(|part| matches!(part, Component::Normal(_)))
 }
 
@@ -334,7 +336,7 @@ fn invalid(why: &str) -> ReadError {
     ReadError::Invalid(why.to_owned())
 }
 
-fn irregular(name: &Path) -> ReadError {
+fn irregular_entry(name: &Path) -> ReadError {
     invalid(&format!(
         "it contains an entry that is not a regular file or folder within the data folder: {}",
         name.display()

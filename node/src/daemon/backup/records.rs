@@ -49,14 +49,17 @@ pub(super) fn export(
     scratch: &[PathBuf],
 ) -> ExportedCatalogue {
     let data = &config.data;
-    let mut before = None;
+    let mut position_before = None;
     let (records, catalogue) = match dela_store::hold(&data.join(data_folder::STORE)) {
-        Ok(hold) => (from_store(program, data, agency, hold, scratch), None),
+        Ok(hold) => (export_from_store(program, data, agency, hold, scratch), None),
         Err(StoreError::InUse { .. }) => {
-            before = position(config);
+            position_before = position(config);
             let address = address_of(config);
             let turtle = format!("/api/v1/agencies/{agency}/catalogue?format=turtle");
-            (from_node(data, &address, scratch), download(scratch, &address, &turtle, None).ok())
+            (
+                export_from_node(data, &address, scratch),
+                download(scratch, &address, &turtle, None).ok(),
+            )
         }
         Err(error) => (Err(error.into()), None),
     };
@@ -66,7 +69,7 @@ pub(super) fn export(
     ExportedCatalogue {
         records: restored.or(records).map_err(|error| error.to_string()),
         catalogue,
-        position: before,
+        position: position_before,
     }
 }
 
@@ -95,7 +98,11 @@ pub(in crate::daemon) fn connectable(mut address: SocketAddr) -> SocketAddr {
     address
 }
 
-fn from_node(data: &Path, address: &HttpEndpoint, scratch: &[PathBuf]) -> Result<File, Failure> {
+fn export_from_node(
+    data: &Path,
+    address: &HttpEndpoint,
+    scratch: &[PathBuf],
+) -> Result<File, Failure> {
     if !data.join(data_folder::HTTP_ADDRESS).exists() {
         return Err("the running node is an earlier version; stop it or restart it".into());
     }
@@ -117,7 +124,7 @@ fn download(
     })
 }
 
-fn from_store(
+fn export_from_store(
     program: Option<Program>,
     data: &Path,
     agency: AgencyId,
@@ -129,20 +136,22 @@ fn from_store(
     }
 
     let copy = folder_for_copy(&data.join(data_folder::STORE), scratch)?;
-    let store = copy.path().join(data_folder::STORE);
-    let mark = copy.path().join(data_folder::HIGH_WATER);
-    copy_folder(&data.join(data_folder::STORE), &store)?;
+    let store_copy = copy.path().join(data_folder::STORE);
+    let high_water_copy = copy.path().join(data_folder::HIGH_WATER);
+    copy_folder(&data.join(data_folder::STORE), &store_copy)?;
     if data.join(data_folder::HIGH_WATER).exists() {
-        fs::copy(data.join(data_folder::HIGH_WATER), &mark)?;
+        fs::copy(data.join(data_folder::HIGH_WATER), &high_water_copy)?;
     }
+    // The copy is complete, so the node may start again.
     drop(hold);
 
-    let published = SledStore::begin(&mark, true)?.published;
+    let published = SledStore::begin(&high_water_copy, true)?.published;
     // A folder that has never started has no federation, and no records that need one.
     let federation =
         CurrentFederation::of(data)?.map_or(FederationId::open(""), |home| home.federation.id());
     let options = Options { examiner: program, ..Options::default() };
-    let reader = SledStore::open_with(&store, &mark, federation, options)?.store.reader();
+    let reader =
+        SledStore::open_with(&store_copy, &high_water_copy, federation, options)?.store.reader();
 
     if reader.position_of(&agency).unwrap_or(Position::START) < published {
         return Err("the store lacks records that the agency has published; start the node, and \

@@ -28,7 +28,9 @@ use super::draft::Draft;
 use super::inspection::{Findings, Inspection, count_entries};
 use super::reader::{Entry, ReadError, Sink, Source};
 use super::unpack::Unpacker;
-use super::{BackupError, BackupMetadata, CATALOGUE, LABEL, Outcome, SAVED_TOKENS, at, legacy};
+use super::{
+    BackupError, BackupMetadata, CATALOGUE, LABEL, Outcome, SAVED_TOKENS, file_error, legacy,
+};
 use crate::node::rehearsal;
 
 /// Restore a backup into a data folder
@@ -67,11 +69,11 @@ pub(crate) fn restore(config: &Config, args: &RestoreArgs) -> Result<Outcome, Ba
     let source = Source::open(&args.file)?;
     let _lock = if args.replace { Some(lock_stopped_node(data)?) } else { None };
 
-    let draft = Draft::create(data).map_err(at(data))?;
+    let draft = Draft::create(data).map_err(file_error(data))?;
     let (findings, next_steps) = match prepare_draft(source, &draft, args, data) {
         Ok(prepared) => prepared,
         Err(error) => {
-            draft.delete().map_err(at(&draft.path))?;
+            draft.delete().map_err(file_error(&draft.path))?;
             return Err(match error {
                 ReadError::Invalid(why) => BackupError::Unreadable { path: args.file.clone(), why },
                 ReadError::Sink(error) => error,
@@ -79,11 +81,12 @@ pub(crate) fn restore(config: &Config, args: &RestoreArgs) -> Result<Outcome, Ba
         }
     };
 
-    let aside = if args.replace { draft.set_old_contents_aside(now()) } else { Ok(Vec::new()) };
-    let aside = aside.map_err(at(data))?;
-    let renamed = draft.place().map_err(at(data))?;
+    let aside_folders =
+        if args.replace { draft.set_old_contents_aside(now()) } else { Ok(Vec::new()) };
+    let aside_folders = aside_folders.map_err(file_error(data))?;
+    let renamed = draft.place().map_err(file_error(data))?;
 
-    let text = summary(data, &findings, &aside, &renamed) + &next_steps;
+    let text = summary(data, &findings, &aside_folders, &renamed) + &next_steps;
     let mut outcome = Outcome { text: text + "the operator gets a new token\n", failure: None };
     if !findings.damage.is_empty() {
         outcome.failure =
@@ -95,7 +98,7 @@ pub(crate) fn restore(config: &Config, args: &RestoreArgs) -> Result<Outcome, Ba
 fn lock_stopped_node(data: &Path) -> Result<dela_store::Hold, BackupError> {
     dela_store::hold(&data.join(data_folder::STORE)).map_err(|error| match error {
         StoreError::InUse { .. } => BackupError::Running(data.to_owned()),
-        other => at(data)(io::Error::other(other)),
+        other => file_error(data)(io::Error::other(other)),
     })
 }
 
@@ -113,19 +116,19 @@ fn prepare_draft(
     let integrity = source.read(&mut sink)?;
     let findings = sink.inspection.finish(integrity)?;
 
-    let ready = || {
-        let waiting = go_back(&draft.path, &findings.label, args.resume)?;
+    let ready_for_start = || {
+        let gone_back_notice = mark_gone_back(&draft.path, &findings.label, args.resume)?;
         let mut text = record_restore(&draft.path, &findings)?;
         if args.rehearsal {
             atomic_file::replace(&draft.path.join(data_folder::REHEARSAL), &[])?;
             text += &rehearsal_steps(data);
         } else {
-            text += first_start(findings.records.as_ref());
-            text += &waiting;
+            text += first_start_advice(findings.records.as_ref());
+            text += &gone_back_notice;
         }
         draft.sync().map(|()| text)
     };
-    let next_steps = ready().map_err(at(data))?;
+    let next_steps = ready_for_start().map_err(file_error(data))?;
     Ok((findings, next_steps))
 }
 
@@ -161,7 +164,7 @@ impl Sink for DraftSink<'_> {
         Unpacker(&self.draft.path).file(entry, content)?;
 
         let path = self.draft.path.join(&entry.name);
-        self.inspection.file(entry, &mut File::open(&path).map_err(at(&path))?)
+        self.inspection.file(entry, &mut File::open(&path).map_err(file_error(&path))?)
     }
 }
 
@@ -193,7 +196,7 @@ fn summary(data: &Path, findings: &Findings, aside: &[PathBuf], renamed: &[Strin
 
 /// Puts the named tokens in place, and sets the flag that the node has gone back in time, unless it
 /// only moves. Returns what the operator must know about that.
-fn go_back(draft: &Path, label: &BackupMetadata, is_move: bool) -> io::Result<String> {
+fn mark_gone_back(draft: &Path, label: &BackupMetadata, is_move: bool) -> io::Result<String> {
     let tokens = draft.join(data_folder::TOKENS);
     atomic_file::unless_missing(fs::rename(draft.join(SAVED_TOKENS), &tokens))?;
     let mut text = String::new();
@@ -209,10 +212,10 @@ fn go_back(draft: &Path, label: &BackupMetadata, is_move: bool) -> io::Result<St
     }
 
     let flag = WentBack::read(draft)?;
-    let mut valid = went_back::token_names(draft)?;
-    valid.retain(|name| !flag.disabled_tokens.contains(name));
-    if !valid.is_empty() {
-        let _ = writeln!(text, "these named tokens are valid: {}", valid.join(", "));
+    let mut valid_tokens = went_back::token_names(draft)?;
+    valid_tokens.retain(|name| !flag.disabled_tokens.contains(name));
+    if !valid_tokens.is_empty() {
+        let _ = writeln!(text, "these named tokens are valid: {}", valid_tokens.join(", "));
     }
     if flag.since.is_some() {
         let _ = writeln!(text, "{}", describe(&flag, Language::English).join("\n"));
@@ -231,6 +234,7 @@ fn record_restore(draft: &Path, findings: &Findings) -> io::Result<String> {
         return Ok(count_entries(records));
     }
 
+    // A backup of release 0.1.0 has the catalogue only as Turtle.
     let text = "this backup contains no signed records. Files for which no peer has a record move \
                 to the trash and lose their names; share them again with `dela trash restore`\n";
     let path = draft.join(data_folder::RESTORED_RECORDS);
@@ -242,7 +246,7 @@ fn record_restore(draft: &Path, findings: &Findings) -> io::Result<String> {
 }
 
 /// Returns what the first start will do.
-fn first_start(records: Option<&BackupRecords>) -> &'static str {
+fn first_start_advice(records: Option<&BackupRecords>) -> &'static str {
     if records.is_some_and(BackupRecords::had_peers) {
         "to finish, start delad. It fetches the catalogue from its peers, whose newer records \
          replace the backup's. If no peer is left, start it once with --reset-catalogue\n"

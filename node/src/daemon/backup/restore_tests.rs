@@ -22,7 +22,7 @@ fn a_restore_in_place_sets_the_old_contents_aside() {
 
     let outcome = restore_over(&machine, "data").unwrap();
 
-    assert_eq!(names(&data.join("files")).unwrap(), ["one"]);
+    assert_eq!(sorted_names(&data.join("files")).unwrap(), ["one"]);
     assert!(data.join("notes.txt").exists());
     let [aside] = data_folder::replaced_contents(&data).try_into().unwrap();
     assert!(outcome.text.contains(&*aside.to_string_lossy()), "{}", outcome.text);
@@ -61,7 +61,7 @@ fn a_folder_on_its_own_volume_is_restored_in_place() {
     restore_over(&machine, data.path().to_str().unwrap()).unwrap();
 
     assert!(data.path().join("files").is_symlink());
-    assert_eq!(names(volume.path()).unwrap(), ["one"]);
+    assert_eq!(sorted_names(volume.path()).unwrap(), ["one"]);
     assert_eq!(fs::read_to_string(volume.path().join("one")).unwrap(), "1;2");
     let set_aside = data_folder::replaced_contents(data.path());
     let old_file = set_aside.iter().find_map(|folder| fs::read_to_string(folder.join("one")).ok());
@@ -89,12 +89,12 @@ fn a_truncated_backup_leaves_the_folder_as_it_is() {
     machine.truncate("backup.tar", 5_000);
     // A node that has run leaves its store behind.
     drop(dela_store::hold(&data.join(data_folder::STORE)).unwrap());
-    let names_before = names(&data).unwrap();
+    let names_before = sorted_names(&data).unwrap();
 
     let refused = restore_over(&machine, "data");
 
     assert!(matches!(refused, Err(BackupError::Unreadable { .. })));
-    assert_eq!(names(&data).unwrap(), names_before);
+    assert_eq!(sorted_names(&data).unwrap(), names_before);
     assert!(data_folder::replaced_contents(&data).is_empty());
 }
 

@@ -14,7 +14,7 @@ use dela_os::data_folder::{self, Backup, OnDamage, declaration_of, is_unfinished
 use dela_os::state_file::{self, Encoding};
 use rustix::process::{Resource, getrlimit};
 
-use super::{is_backup, names};
+use super::{is_backup, sorted_names};
 
 /// The most bytes of state that are read into memory. A large node has a few tens of megabytes.
 /// Further files are verified too, but are read again when they are written.
@@ -59,24 +59,29 @@ impl Snapshot {
     /// Takes a snapshot of a data folder, without the names that `has_other_source` selects.
     pub(super) fn take(data: &Path, has_other_source: &dyn Fn(&Path) -> bool) -> io::Result<Self> {
         let mut snapshot = Self::default();
-        for name in names(data)? {
-            snapshot.add(data, name.into(), has_other_source)?;
+        for name in sorted_names(data)? {
+            snapshot.add_path(data, name.into(), has_other_source)?;
         }
         snapshot.hold_open(data)?;
         snapshot.missing = data_folder::damage::missing_editions(data)?;
         Ok(snapshot)
     }
 
-    fn add(&mut self, data: &Path, name: PathBuf, skip: &dyn Fn(&Path) -> bool) -> io::Result<()> {
-        if is_left_out(&name) || skip(&name) {
+    fn add_path(
+        &mut self,
+        data: &Path,
+        name: PathBuf,
+        has_other_source: &dyn Fn(&Path) -> bool,
+    ) -> io::Result<()> {
+        if is_left_out(&name) || has_other_source(&name) {
             return Ok(());
         }
 
         let path = data.join(&name);
         // The folders at the top may be links to another disk. Deeper links are not followed.
         let is_top = name.components().count() == 1;
-        let found = if is_top { fs::metadata(&path) } else { fs::symlink_metadata(&path) };
-        if found.is_err() && data_folder::folders(data).contains(&path) && path.is_symlink() {
+        let lookup = if is_top { fs::metadata(&path) } else { fs::symlink_metadata(&path) };
+        if lookup.is_err() && data_folder::folders(data).contains(&path) && path.is_symlink() {
             let name = name.display();
             return Err(io::Error::other(format!(
                 "{name} is a broken link; check that its disk is mounted"
@@ -84,22 +89,27 @@ impl Snapshot {
         }
 
         // It may have been deleted after the folder was listed.
-        let Some(metadata) = unless_missing(found)? else { return Ok(()) };
+        let Some(metadata) = unless_missing(lookup)? else { return Ok(()) };
         if metadata.is_dir() {
             self.items.push(Item { name: name.clone(), metadata, content: Content::Folder });
-            let names = unless_missing(names(&path))?.unwrap_or_default();
-            for inside in names {
-                self.add(data, name.join(inside), skip)?;
+            let names = unless_missing(sorted_names(&path))?.unwrap_or_default();
+            for child in names {
+                self.add_path(data, name.join(child), has_other_source)?;
             }
         } else if metadata.is_file() {
-            let content = self.content(data, &name, metadata.len())?;
+            let content = self.file_content(data, &name, metadata.len())?;
             self.items.extend(content.map(|content| Item { name, metadata, content }));
         }
         Ok(())
     }
 
     /// Returns the content of a file, or `None` if it is left out or gone.
-    fn content(&mut self, data: &Path, name: &Path, bytes: u64) -> io::Result<Option<Content>> {
+    fn file_content(
+        &mut self,
+        data: &Path,
+        name: &Path,
+        bytes: u64,
+    ) -> io::Result<Option<Content>> {
         let path = data.join(name);
         let Some(declaration) = declaration_of(name) else {
             // A backup that is stored here would make each contain the last, with its removed files.
@@ -108,9 +118,12 @@ impl Snapshot {
 
         let text = name.to_string_lossy();
         if let Some(original) = text.strip_suffix(DAMAGED) {
-            let list =
-                if data.join(original).exists() { &mut self.restarted } else { &mut self.damaged };
-            list.push(original.into());
+            // A damaged file was set aside under this name, and may have been written again since.
+            if data.join(original).exists() {
+                self.restarted.push(original.into());
+            } else {
+                self.damaged.push(original.into());
+            }
             return Ok(Some(Content::Closed));
         }
 
@@ -121,19 +134,19 @@ impl Snapshot {
             return Ok(None);
         }
 
-        let fits = bytes <= state_file::BYTES_MAX && self.read_bytes + bytes <= MEMORY_BYTES_MAX;
         if !declaration.encoding.is_verified_in_memory() || text.ends_with(went_back::OLD_MARKER) {
             return Ok(Some(Content::Closed));
         }
 
         let Some(content) = unless_missing(fs::read(&path))? else { return Ok(None) };
-        if declaration.on_damage != OnDamage::Rebuild
-            && declaration.encoding.verify(&content).is_err()
-        {
+        let is_irreplaceable = declaration.on_damage != OnDamage::Rebuild;
+        if is_irreplaceable && declaration.encoding.verify(&content).is_err() {
             self.damaged.push(name.to_owned());
         }
 
-        if !fits {
+        let fits_in_memory =
+            bytes <= state_file::BYTES_MAX && self.read_bytes + bytes <= MEMORY_BYTES_MAX;
+        if !fits_in_memory {
             return Ok(Some(Content::Closed));
         }
         self.read_bytes += bytes;

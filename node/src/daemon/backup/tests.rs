@@ -116,7 +116,7 @@ impl Machine {
     pub(super) fn back_up_keeping_two(&self, data: &str) -> Vec<u32> {
         let args = BackupArgs { keep: Some(2), every: Some(24), ..backup_to(self.path("dated")) };
         backup(None, &self.config(data), &Surroundings::default(), &args).unwrap();
-        let names = names(&self.path("dated")).unwrap();
+        let names = sorted_names(&self.path("dated")).unwrap();
         names.iter().filter_map(|name| name.split('-').nth(2)?.parse().ok()).collect()
     }
 
@@ -518,7 +518,7 @@ fn an_invalid_backup_restores_nothing() {
         let error = machine.restore_into("new").unwrap_err();
 
         assert!(matches!(error, BackupError::Unreadable { .. }), "{case}: {error}");
-        assert!(names(&machine.path("new")).unwrap().is_empty(), "{case}");
+        assert!(sorted_names(&machine.path("new")).unwrap().is_empty(), "{case}");
         assert!(!machine.path("escape").exists());
     }
 }

@@ -11,7 +11,7 @@ use dela_os::disk;
 
 use super::inspection::{Findings, Inspection, count_entries};
 use super::reader::{ReadError, Source};
-use super::{BackupError, LABEL, Outcome, at, generations};
+use super::{BackupError, LABEL, Outcome, file_error, generations};
 
 /// Verifies a backup, or the newest in a folder of dated ones. Damage is recorded in `data`, if that
 /// is the data folder whose backups go there.
@@ -35,7 +35,7 @@ pub(crate) fn verify(path: &Path, data: Option<&Path>) -> Result<Outcome, Backup
         }
         let failure = format!("{} failed its verification: {}", backup.display(), damage[0]);
         if let Some(data) = data {
-            record_failure(data, &backup, &failure).map_err(at(data))?;
+            record_failure(data, &backup, &failure).map_err(file_error(data))?;
         }
         outcome.failure = Some(failure);
     }
@@ -49,7 +49,7 @@ fn backups_at(path: &Path, data: Option<&Path>) -> Result<Vec<PathBuf>, BackupEr
         return Ok(vec![path.to_owned()]);
     }
 
-    let mut newest = generations::newest_of_each_agency(path).map_err(at(path))?;
+    let mut newest = generations::newest_of_each_agency(path).map_err(file_error(path))?;
     if let Some(data) = data
         && let Ok(agency) = identity::stated(data)
         && let Some(backup) = newest.remove(&agency.id().short())

@@ -73,7 +73,7 @@ fn damage_in_the_newest_dated_backup_is_a_failure_of_its_folder_until_the_next_b
     let machine = Machine::with_one_file();
     machine.back_up_keeping_two("data");
     machine.back_up_keeping_two("data");
-    let newest = names(&machine.path("dated")).unwrap().pop().unwrap();
+    let newest = sorted_names(&machine.path("dated")).unwrap().pop().unwrap();
 
     machine.truncate(&format!("dated/{newest}"), 5_000);
     assert!(machine.verify("dated").failure.is_some());
@@ -136,7 +136,7 @@ fn a_failing_command_fails_the_backup_and_leaves_no_keys() {
     let error = back_up_with_command(&machine, "exit 3").unwrap_err();
 
     assert!(matches!(error, BackupError::Command { .. }), "{error}");
-    let left_behind = names(&machine.path("staging")).unwrap();
+    let left_behind = sorted_names(&machine.path("staging")).unwrap();
     assert!(left_behind.iter().all(|name| name.contains(".lock")), "{left_behind:?}");
 }
 

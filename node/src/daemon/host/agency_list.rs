@@ -64,18 +64,19 @@ pub(super) fn parse(bytes: &[u8]) -> Result<Vec<ListedAgency>, String> {
 }
 
 fn header_row(table: &Table) -> Option<usize> {
-    (0..table.rows()).find(|row| column(table, *row, NAME).is_some())
+    (0..table.rows()).find(|row| find_column(table, *row, NAME).is_some())
 }
 
 /// Finds a column by its heading. An earlier one of `headings` is preferred.
-fn column(table: &Table, header: usize, headings: &[&str]) -> Option<usize> {
+fn find_column(table: &Table, header: usize, headings: &[&str]) -> Option<usize> {
     let letters = |cell: &str| cell.to_lowercase().replace(|c: char| !c.is_alphabetic(), "");
     headings.iter().find_map(|heading| table.row(header).position(|cell| letters(cell) == *heading))
 }
 
 fn read_row(table: &Table, header: usize, row: usize) -> Result<ListedAgency, String> {
     let cell = |headings| {
-        let text = column(table, header, headings).and_then(|column| table.row(row).nth(column));
+        let text =
+            find_column(table, header, headings).and_then(|column| table.row(row).nth(column));
         text.unwrap_or_default().split_whitespace().collect::<Vec<_>>().join(" ")
     };
     let name = cell(NAME);
@@ -95,12 +96,8 @@ fn read_row(table: &Table, header: usize, row: usize) -> Result<ListedAgency, St
         ));
     }
 
-    let typed_domain = cell(DOMAIN).to_lowercase();
-    let domain = typed_domain.trim_start_matches("https://").trim_start_matches("http://");
-    let domain = domain.trim_start_matches("www.").trim_end_matches('/').to_owned();
-    if !domain.is_empty() && domain.is_ascii() && !is_host_name(&domain) {
-        return Err(format!("{name}: \"{typed_domain}\" is not a domain such as aby.example"));
-    }
+    let domain =
+        parse_domain(&cell(DOMAIN).to_lowercase()).map_err(|why| format!("{name}: {why}"))?;
 
     let organisation_number = cell(NUMBER);
     if !organisation_number.is_empty() && card::organisation_number(&organisation_number).is_none()
@@ -111,10 +108,21 @@ fn read_row(table: &Table, header: usize, row: usize) -> Result<ListedAgency, St
     }
 
     let email = cell(EMAIL);
-    if !email.is_empty() && (email.matches('@').count() != 1 || email.contains([' ', ',', ';'])) {
+    let is_one_address = email.matches('@').count() == 1 && !email.contains([' ', ',', ';']);
+    if !email.is_empty() && !is_one_address {
         return Err(format!("{name}: \"{email}\" is not one e-mail address"));
     }
     Ok(ListedAgency { short_name, name, organisation_number, domain, email })
+}
+
+/// Returns the domain in a cell, which may be empty or have the URL of a home page.
+fn parse_domain(typed: &str) -> Result<String, String> {
+    let without_scheme = typed.trim_start_matches("https://").trim_start_matches("http://");
+    let domain = without_scheme.trim_start_matches("www.").trim_end_matches('/');
+    if !domain.is_empty() && domain.is_ascii() && !is_host_name(domain) {
+        return Err(format!("\"{typed}\" is not a domain such as aby.example"));
+    }
+    Ok(domain.to_owned())
 }
 
 /// Derives a short name as Swedish host names are made: "Östra Åby kommun" gives `ostra-aby`.
@@ -123,9 +131,11 @@ fn derive_short_name(name: &str) -> String {
     let stem = name.strip_suffix(" kommun").or(name.strip_suffix(" stad")).unwrap_or(&name);
 
     // A final s may be a genitive, as in Sundsvalls, or belong to the name, as in Borås.
-    let known = municipalities::of_publisher(&name).map(|found| found.name.to_lowercase());
-    let place = known.filter(|known| stem.strip_suffix('s') == Some(known));
-    let base = place.as_deref().unwrap_or(stem);
+    let municipality = municipalities::of_publisher(&name).map(|found| found.name.to_lowercase());
+    let base = match &municipality {
+        Some(municipality) if stem.strip_suffix('s') == Some(municipality) => municipality,
+        _ => stem,
+    };
 
     let folded: String = base
         .chars()

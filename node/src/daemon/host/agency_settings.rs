@@ -65,6 +65,7 @@ pub(super) fn combine(
         // The host's client and groups mean nothing at the agency's own identity provider.
         settings.remove("oidc");
     }
+    // The agency's recipients are added to the host's, and do not replace them.
     let recipients: Vec<Value> = [&settings, &own]
         .into_iter()
         .filter_map(|table| value_at(table, "mail.to")?.as_array())

@@ -33,15 +33,15 @@ fn read_row(config: &Config) -> Result<String, Box<dyn Error>> {
 
 fn row(version: &str, backed_up_at: Option<Timestamp>, problems: &[NodeProblem]) -> String {
     // Backups are the host's own task, so they come first among equally urgent problems.
-    let first = problems
+    let most_urgent = problems
         .iter()
         .min_by_key(|problem| (problem.state != HealthState::Bad, problem.kind != BACKUP));
-    let health = match first {
+    let health = match most_urgent {
         Some(problem) if problem.state == HealthState::Bad => "bad",
         Some(_) => "warning",
         None => "good",
     };
-    let mut note = first.map_or_default(|problem| problem.cause.clone());
+    let mut note = most_urgent.map_or_default(|problem| problem.cause.clone());
     if problems.len() > 1 {
         note = format!("{note} (and {} more)", problems.len() - 1);
     }

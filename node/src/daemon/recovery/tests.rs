@@ -18,7 +18,7 @@ impl Scene {
     fn with_two_of_three_holders() -> Self {
         let scene = Self { folder: tempfile::tempdir().unwrap() };
         let public = |name| {
-            let made = make(&scene.path(name), None).unwrap();
+            let made = create_recovery_key(&scene.path(name), None).unwrap();
             let bytes = HEX.decode(made.trim().as_bytes()).unwrap();
             PublicKey::from_bytes(&bytes.try_into().unwrap()).unwrap()
         };
@@ -183,7 +183,7 @@ fn only_a_key_holder_who_confirms_can_sign() {
     let unsigned = fs::read(&draft).unwrap();
 
     let strangers_key = scene.path("stranger.key");
-    make(&strangers_key, None).unwrap();
+    create_recovery_key(&strangers_key, None).unwrap();
     let by_stranger = sign(&draft, &strangers_key, None, None).unwrap_err();
     assert!(matches!(by_stranger, RecoverError::Recovery(RecoveryError::NotAHolder(_))));
 
@@ -202,7 +202,7 @@ fn neither_a_draft_nor_a_recovery_key_is_overwritten() {
     let second_draft = scene.begin_draft("data").unwrap_err();
     assert!(second_draft.to_string().contains("never overwritten"), "{second_draft}");
 
-    let second_key = make(&scene.path(HOLDERS[0]), None).unwrap_err();
+    let second_key = create_recovery_key(&scene.path(HOLDERS[0]), None).unwrap_err();
     assert!(second_key.to_string().contains("never overwritten"), "{second_key}");
 }
 
