@@ -99,6 +99,11 @@ pub(crate) struct Global {
     pub(crate) gaps: GapLog,
 }
 
+/// Returns the setting that a pair of opposite flags selects, or `None` if neither is given.
+pub(crate) fn setting_from_flags(turn_on: bool, turn_off: bool) -> Option<bool> {
+    (turn_on || turn_off).then_some(turn_on)
+}
+
 /// Reads a CA file. An empty variable means that there is none.
 fn read_ca_file(path: &str) -> Result<Roots, CaFileError> {
     if path.is_empty() { Ok(Roots::default()) } else { Roots::with_file(Path::new(path)) }
@@ -206,30 +211,36 @@ pub(crate) enum Invocation {
 
 /// Returns the whole definition of the command line.
 pub(crate) fn definition() -> clap::Command {
-    help::with_overview(Cli::command().mut_subcommands(|command| complete(command, "")))
+    help::with_overview(Cli::command().mut_subcommands(|command| with_common_features(command, "")))
 }
 
 /// Adds what all commands have in common: examples, the flags of lists, and synonyms of verbs.
-fn complete(command: clap::Command, parent: &str) -> clap::Command {
-    let path = format!("{parent}{}", command.get_name());
-    let synonyms: &[&str] = match command.get_name() {
-        _ if parent.is_empty() => &[],
+fn with_common_features(command: clap::Command, parent_path: &str) -> clap::Command {
+    let path = format!("{parent_path}{}", command.get_name());
+    let is_top_level = parent_path.is_empty();
+    let synonyms = if is_top_level { &[] } else { synonyms_of_verb(command.get_name()) };
+
+    let command = help::with_examples(command, &path);
+    let command = lists::with_flags(command, &path).aliases(synonyms);
+    let command = help::with_short_form(command, &path);
+    command.mut_subcommands(|subcommand| with_common_features(subcommand, &format!("{path} ")))
+}
+
+fn synonyms_of_verb(verb: &str) -> &'static [&'static str] {
+    match verb {
         "list" => &["ls"],
         "show" => &["view"],
         "add" => &["create"],
         "set" => &["edit"],
         "remove" => &["rm", "delete"],
         _ => &[],
-    };
-    let command = lists::with_flags(help::with_examples(command, &path), &path).aliases(synonyms);
-    let command = help::with_short_form(command, &path);
-    command.mut_subcommands(|nested| complete(nested, &format!("{path} ")))
+    }
 }
 
 fn try_parse(arguments: &[OsString]) -> Result<Cli, clap::Error> {
     let matches = definition().try_get_matches_from(arguments)?;
     let mut cli = Cli::from_arg_matches(&matches)?;
-    cli.global.list = lists::format(&matches)?;
+    cli.global.list = lists::selected_format(&matches)?;
     if uses_saved_node(&matches)
         && let Some(logins) = Logins::of_user()
     {
@@ -258,15 +269,16 @@ fn uses_saved_node(matches: &ArgMatches) -> bool {
 
 /// Parses a noun without a verb, such as `dela job`, as its `list`.
 fn parse_as_list(arguments: &[OsString], error: &clap::Error) -> Option<Cli> {
-    let (path, end) = command_path(arguments);
-    let lacks_verb = matches!(path.as_str(), "job" | "token" | "session")
-        && error.kind() != ErrorKind::InvalidSubcommand;
-    if !lacks_verb {
+    let (path, path_end) = command_path(arguments);
+    let is_bare_noun = matches!(path.as_str(), "job" | "token" | "session");
+    let has_unknown_verb = error.kind() == ErrorKind::InvalidSubcommand;
+    if !is_bare_noun || has_unknown_verb {
         return None;
     }
 
-    let (before, after) = arguments.split_at_checked(end)?;
-    try_parse(&[before, &["list".into()], after].concat()).ok()
+    let (command, options) = arguments.split_at_checked(path_end)?;
+    let with_list_verb = [command, &["list".into()], options].concat();
+    try_parse(&with_list_verb).ok()
 }
 
 /// Parses the command line, and prints the help, the version or a usage error if there is one.
@@ -276,38 +288,51 @@ pub(crate) fn parse(arguments: impl IntoIterator<Item = OsString>) -> Invocation
         Ok(cli) => return Invocation::Run(Box::new(cli)),
         Err(error) => error,
     };
-    if let Some(cli) = parse_as_list(&arguments, &error) {
-        return Invocation::Run(Box::new(cli));
+    match parse_as_list(&arguments, &error) {
+        Some(cli) => Invocation::Run(Box::new(cli)),
+        None => Invocation::Exit(print_help_or_error(&arguments, &error)),
     }
+}
 
-    if error.kind() == ErrorKind::MissingSubcommand {
-        drop(write!(anstream::stderr(), "{}", definition().render_help().ansi()));
-        return Invocation::Exit(ExitCode::from(2));
-    }
-    let is_help = matches!(error.kind(), ErrorKind::DisplayHelp | ErrorKind::DisplayVersion);
-    if is_help || error.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand {
-        // A closed stdout is not an error.
-        drop(error.print());
-        return Invocation::Exit(ExitCode::from(if is_help { 0 } else { 2 }));
-    }
+fn print_help_or_error(arguments: &[OsString], error: &clap::Error) -> ExitCode {
+    const USAGE_EXIT_CODE: u8 = 2;
 
-    if arguments.iter().any(|argument| argument == "--json-errors") {
-        let text = error.render().to_string();
-        let message = text.split("\n\n").next().unwrap_or_default().trim_start_matches("error: ");
-        drop(writeln!(anstream::stderr(), "{}", Error::usage(message).to_json()));
-        return Invocation::Exit(ExitCode::from(2));
+    let wants_json = arguments.iter().any(|argument| argument == "--json-errors");
+    // The results of printing are dropped, because a closed stream is not an error.
+    match error.kind() {
+        ErrorKind::DisplayHelp | ErrorKind::DisplayVersion => {
+            drop(error.print());
+            return ExitCode::SUCCESS;
+        }
+        ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand => drop(error.print()),
+        ErrorKind::MissingSubcommand => {
+            drop(write!(anstream::stderr(), "{}", definition().render_help().ansi()));
+        }
+        _ if wants_json => print_usage_error_as_json(error),
+        _ => print_usage_error(arguments, error),
     }
+    ExitCode::from(USAGE_EXIT_CODE)
+}
 
-    let text = error.render().ansi().to_string();
-    let text = text.split("\n\nFor more information").next().unwrap_or_default().trim_end();
-    let mut stderr = anstream::stderr();
-    let style = anstyle::AnsiColor::Cyan.on_default().bold();
-    let (path, _) = command_path(&arguments);
+fn print_usage_error_as_json(error: &clap::Error) {
+    let rendered = error.render().to_string();
+    let first_paragraph = rendered.split("\n\n").next().unwrap_or_default();
+    let message = first_paragraph.trim_start_matches("error: ");
+    drop(writeln!(anstream::stderr(), "{}", Error::usage(message).to_json()));
+}
+
+fn print_usage_error(arguments: &[OsString], error: &clap::Error) {
+    // The command's examples and a hint replace clap's last line.
+    let rendered = error.render().ansi().to_string();
+    let message = rendered.split("\n\nFor more information").next().unwrap_or_default().trim_end();
+
+    let (path, _) = command_path(arguments);
     let examples = help::examples(&path).map_or_default(|text| format!("\n{text}\n\n"));
+
     let command = if path.is_empty() { "dela".to_owned() } else { format!("dela {path}") };
+    let style = anstyle::AnsiColor::Cyan.on_default().bold();
     let hint = format!("{style}hint:{style:#} run `{command} --help` for usage");
-    drop(writeln!(stderr, "{text}\n{examples}{hint}"));
-    Invocation::Exit(ExitCode::from(2))
+    drop(writeln!(anstream::stderr(), "{message}\n{examples}{hint}"));
 }
 
 /// Returns the subcommands among the arguments, such as `job add`, and the position after the last.

@@ -64,7 +64,10 @@ pub(crate) use rows::{RowDownload, TableName, in_short_form};
 pub(crate) use schemas::{ListedFile, TableChanges, TableNotices, UploadedFile};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-pub(crate) use specifications::{Coverage, CoveredEdition, NewSpecification, SourceTable};
+pub(crate) use specifications::{
+    Coverage, CoveredDataset, CoveredEdition, NewSpecification, SourceTable,
+};
+pub(crate) use sql::SqlRows;
 use token::Token;
 pub use token::{TokenError, TokenSource};
 pub use trash::RestoreOptions;
@@ -194,7 +197,7 @@ struct ResponseReader<R> {
 impl<R: Read> Read for ResponseReader<R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         self.body.read(buffer).map_err(|error| {
-            let reason = plain(&ureq::Error::from(error));
+            let reason = describe_network_error(&ureq::Error::from(error));
             io::Error::other(ClientError::BrokenOff { node: self.node.clone(), reason })
         })
     }
@@ -262,7 +265,7 @@ impl Client {
 
     fn get_url<T: ApiBody>(&self, url: &str) -> ApiResult<T> {
         let request = Request::get(url).header(header::ACCEPT, "application/json");
-        self.read(self.send(request, (), None)?, None)
+        self.read_json(self.send(request, (), None)?, None)
     }
 
     /// Sends a request to the API with the token, and without a body.
@@ -289,6 +292,7 @@ impl Client {
 
     fn call_url<T: ApiBody>(&self, method: Method, url: &str, json: Option<&[u8]>) -> ApiResult<T> {
         let token = Some(&self.token.find(self)?);
+        // Without a body, a POST or PUT would be sent chunked, and the server might close the connection.
         let needs_body = method == Method::POST || method == Method::PUT;
         let request = Request::builder().method(method).uri(url);
         let request = request.header(header::ACCEPT, "application/json");
@@ -299,7 +303,7 @@ impl Client {
             None if needs_body => self.send(request, EMPTY_BODY, token),
             None => self.send(request, (), token),
         };
-        self.read(response?, token)
+        self.read_json(response?, token)
     }
 
     /// Starts a download, and returns an error unless the response has the status 200.
@@ -316,10 +320,10 @@ impl Client {
         url: &str,
         token: Option<&Token>,
     ) -> Result<Box<dyn Read>, ClientError> {
-        Ok(self.reader(self.download(Request::get(url), token)?))
+        Ok(self.body_reader(self.download(Request::get(url), token)?))
     }
 
-    fn reader(&self, response: Response<Body>) -> Box<dyn Read + Send> {
+    fn body_reader(&self, response: Response<Body>) -> Box<dyn Read + Send> {
         let body = response.into_body().into_reader();
         Box::new(ResponseReader { body, node: self.node.to_string() })
     }
@@ -333,20 +337,28 @@ impl Client {
         if response.status() == status {
             Ok(response)
         } else {
-            Err(self.refusal(&mut response, token))
+            Err(self.error_from_response(&mut response, token))
         }
     }
 
-    /// Posts an upload. The token is sent only if `write` is set.
+    /// Posts an upload with the token.
     fn post<'a, T: ApiBody>(
+        &self,
+        path: &[&str],
+        query: Vec<(&'a str, &'a str)>,
+        upload: Upload<'a>,
+    ) -> ApiResult<T> {
+        self.post_upload(path, query, upload, Some(&self.token.find(self)?))
+    }
+
+    fn post_upload<'a, T: ApiBody>(
         &self,
         path: &[&str],
         mut query: Vec<(&'a str, &'a str)>,
         upload: Upload<'a>,
-        write: bool,
+        token: Option<&Token>,
     ) -> ApiResult<T> {
         let Upload { body, bytes, media_type, format, base } = upload;
-        let token = if write { Some(self.token.find(self)?) } else { None };
         query.extend(format.map(|format| ("format", format.name())));
         query.extend(base.map(|base| ("base", base)));
 
@@ -357,8 +369,8 @@ impl Client {
         if bytes >= EXPECT_CONTINUE_BYTES_MIN {
             request = request.header(header::EXPECT, "100-continue");
         }
-        let response = self.send(request, SendBody::from_reader(body), token.as_ref())?;
-        self.read(response, token.as_ref())
+        let response = self.send(request, SendBody::from_reader(body), token)?;
+        self.read_json(response, token)
     }
 
     fn send(
@@ -376,66 +388,70 @@ impl Client {
         })?;
 
         if self.waiting == Waiting::Never || request.method() != Method::GET {
-            return self.run(request);
+            return self.send_once(request);
         }
         // A GET request has no body, and without one it can be cloned and repeated.
         let request = request.map(drop);
-        self.wait_for_file(&request, self.run(request.clone())?)
+        self.wait_for_file(&request, self.send_once(request.clone())?)
     }
 
     /// Sends a request once, with the timeouts for its kind.
-    fn run(&self, request: Request<impl AsSendBody>) -> Result<Response<Body>, ClientError> {
+    fn send_once(&self, request: Request<impl AsSendBody>) -> Result<Response<Body>, ClientError> {
+        let path = request.uri().path();
+        let is_upload = matches!(*request.method(), Method::POST | Method::PUT);
         // New redaction rules rewrite every file of a series.
-        let is_upload = matches!(*request.method(), Method::POST | Method::PUT)
-            || (request.method() == Method::PATCH && request.uri().path().ends_with("/redaction"));
-        let is_stream = request.uri().path().ends_with("/api/v1/events");
-        let is_prepared_first = request.extensions().get::<PreparedFirst>().is_some();
+        let is_redaction = request.method() == Method::PATCH && path.ends_with("/redaction");
+        let is_event_stream = path.ends_with("/api/v1/events");
+        let is_prepared_download = request.extensions().get::<PreparedFirst>().is_some();
 
-        let mut configured = request.with_agent(&self.agent).configure();
-        if is_upload {
-            configured = configured.timeout_recv_response(Some(IMPORT_TIMEOUT));
-        } else if is_prepared_first {
-            configured = configured
+        let mut request = request.with_agent(&self.agent).configure();
+        if is_upload || is_redaction {
+            request = request.timeout_recv_response(Some(IMPORT_TIMEOUT));
+        } else if is_prepared_download {
+            request = request
                 .timeout_recv_response(Some(PREPARE_TIMEOUT))
                 .timeout_per_read(Some(PREPARE_TIMEOUT));
-        } else if !is_stream {
-            configured = configured.timeout_per_read(Some(READ_TIMEOUT));
+        } else if !is_event_stream {
+            request = request.timeout_per_read(Some(READ_TIMEOUT));
         }
 
-        let response = configured.run().map_err(|error| self.failure(&error))?;
+        let response = request.run().map_err(|error| self.transport_error(&error))?;
         self.gaps.record(response.headers());
         match ConnectError::of_response(response.status(), response.headers()) {
-            Some(error) => Err(self.failure(&error.into())),
+            Some(proxy_error) => Err(self.transport_error(&proxy_error.into())),
             None => Ok(response),
         }
     }
 
     /// Classifies a transport error: unreachable, not a node, or interrupted.
-    fn failure(&self, error: &ureq::Error) -> ClientError {
+    fn transport_error(&self, error: &ureq::Error) -> ClientError {
         let node = self.node.to_string();
         match error {
             ureq::Error::Protocol(_) | ureq::Error::LargeResponseHeader(..) => {
                 ClientError::NotANode { node, found: "it does not speak HTTP".to_owned() }
             }
-            ureq::Error::Io(io) if is_broken_off(io.kind()) => self.broken_off(error),
-            _ => ClientError::Unreachable { node, reason: plain(error) },
+            ureq::Error::Io(io) if is_broken_off(io.kind()) => self.interruption_error(error),
+            _ => ClientError::Unreachable { node, reason: describe_network_error(error) },
         }
     }
 
-    fn broken_off(&self, error: &ureq::Error) -> ClientError {
-        ClientError::BrokenOff { node: self.node.to_string(), reason: plain(error) }
+    fn interruption_error(&self, error: &ureq::Error) -> ClientError {
+        ClientError::BrokenOff {
+            node: self.node.to_string(),
+            reason: describe_network_error(error),
+        }
     }
 
-    fn read<T: ApiBody>(
+    fn read_json<T: ApiBody>(
         &self,
         mut response: Response<Body>,
         token: Option<&Token>,
     ) -> ApiResult<T> {
         if !response.status().is_success() || media_type(&response) != "application/json" {
-            return Err(self.refusal(&mut response, token));
+            return Err(self.error_from_response(&mut response, token));
         }
         let body = response.body_mut().with_config().limit(JSON_BYTES_MAX);
-        let json = body.read_to_string().map_err(|error| self.broken_off(&error))?;
+        let json = body.read_to_string().map_err(|error| self.interruption_error(&error))?;
         match self.decode(&json) {
             Ok(value) => Ok(Answer { value, json }),
             Err(error) => {
@@ -459,13 +475,16 @@ impl Client {
         if response.status().is_success() && media_type(&response) == accepted {
             return Ok(response);
         }
-        Err(self.refusal(&mut response, None))
+        Err(self.error_from_response(&mut response, None))
     }
 
     /// Converts an unexpected response to the node's problem, or reports that this is not a node.
-    fn refusal(&self, response: &mut Response<Body>, token: Option<&Token>) -> ClientError {
-        let media_type = media_type(response);
-        if media_type == "application/problem+json" {
+    fn error_from_response(
+        &self,
+        response: &mut Response<Body>,
+        token: Option<&Token>,
+    ) -> ClientError {
+        if media_type(response) == "application/problem+json" {
             let body = response.body_mut().with_config().limit(JSON_BYTES_MAX);
             if let Ok(json) = body.read_to_string()
                 && let Ok(problem) = self.decode::<Problem>(&json)
@@ -474,17 +493,23 @@ impl Client {
                 return ClientError::Refused { problem: Box::new(problem), token_from };
             }
         }
+        ClientError::NotANode { node: self.node.to_string(), found: describe_response(response) }
+    }
+}
 
-        let node = self.node.to_string();
-        let status = response.status();
-        let location = response.headers().get(header::LOCATION).and_then(|to| to.to_str().ok());
-        let found = match (status.is_redirection(), location) {
-            (true, Some(location)) => format!("{REDIRECTS_TO} {location}"),
-            _ if media_type == "text/html" => format!("{RETURNED} {status} with a web page"),
-            _ if media_type.is_empty() => format!("{RETURNED} {status}"),
-            _ => format!("{RETURNED} {status} with {media_type}"),
-        };
-        ClientError::NotANode { node, found }
+/// Describes a response that is not from the API.
+fn describe_response(response: &Response<Body>) -> String {
+    let status = response.status();
+    let location = response.headers().get(header::LOCATION).and_then(|url| url.to_str().ok());
+    if status.is_redirection()
+        && let Some(location) = location
+    {
+        return format!("{REDIRECTS_TO} {location}");
+    }
+    match media_type(response).as_str() {
+        "" => format!("{RETURNED} {status}"),
+        "text/html" => format!("{RETURNED} {status} with a web page"),
+        media_type => format!("{RETURNED} {status} with {media_type}"),
     }
 }
 
@@ -508,12 +533,14 @@ pub(crate) fn proxy_for(node: &NodeAddress) -> Result<Option<Proxy>, ProxyError>
 }
 
 /// Returns a boolean query parameter, which is omitted unless it is set.
-fn flag(name: &'static str, is_set: bool) -> Option<(&'static str, &'static str)> {
+fn flag_parameter(name: &'static str, is_set: bool) -> Option<(&'static str, &'static str)> {
     is_set.then_some((name, "true"))
 }
 
 /// Returns the query parameters that have a value.
-pub(crate) fn present<'a>(parameters: &[(&'a str, Option<&'a str>)]) -> Vec<(&'a str, &'a str)> {
+pub(crate) fn build_query<'a>(
+    parameters: &[(&'a str, Option<&'a str>)],
+) -> Vec<(&'a str, &'a str)> {
     parameters.iter().filter_map(|&(name, value)| Some((name, value?))).collect()
 }
 
@@ -528,7 +555,7 @@ const fn is_broken_off(kind: std::io::ErrorKind) -> bool {
 }
 
 /// Describes a network error in plain words.
-pub(crate) fn plain(error: &ureq::Error) -> String {
+pub(crate) fn describe_network_error(error: &ureq::Error) -> String {
     match error {
         ureq::Error::Io(io) => match io.kind() {
             io::ErrorKind::ConnectionRefused => "connection refused".to_owned(),

@@ -158,7 +158,7 @@ impl Error {
 
     /// Attaches validation findings.
     #[must_use]
-    pub(crate) fn findings(mut self, findings: Vec<Finding>) -> Self {
+    pub(crate) fn with_findings(mut self, findings: Vec<Finding>) -> Self {
         self.findings = findings.into_boxed_slice();
         self
     }
@@ -174,22 +174,29 @@ impl Error {
 
     /// Returns the error as a problem of the HTTP API. One that the node did not send has no status.
     pub(crate) fn to_json(&self) -> String {
-        let own_type = match self.kind {
-            ErrorKind::Usage => "/problems/usage",
-            ErrorKind::Unreachable => "/problems/unreachable",
-            _ if self.is_not_found => "/problems/not-found",
-            _ => "/problems/refused",
+        let (problem_type, status) = match self.response.as_deref() {
+            Some((problem_type, status)) => (problem_type.as_str(), Some(status)),
+            None => (self.local_problem_type(), None),
         };
-        let response = self.response.as_deref();
         let problem = serde_json::json!({
-            "type": response.map_or(own_type, |(problem_type, _)| problem_type),
-            "status": response.map(|(_, status)| status),
+            "type": problem_type,
+            "status": status,
             "detail": self.message,
             "hint": self.hints.join("; "),
             "place": self.place,
             "findings": self.findings,
         });
         crate::output::escape_json(&problem.to_string()).to_string()
+    }
+
+    /// Returns the problem type of an error that the node did not send.
+    const fn local_problem_type(&self) -> &'static str {
+        match self.kind {
+            ErrorKind::Usage => "/problems/usage",
+            ErrorKind::Unreachable => "/problems/unreachable",
+            _ if self.is_not_found => "/problems/not-found",
+            _ => "/problems/refused",
+        }
     }
 
     /// Prints the error to stderr.
@@ -202,38 +209,43 @@ impl Error {
         }
 
         // An inventory's errors follow a summary, one on each line.
-        let (summary, errors) = self.message.split_once(":\n").unwrap_or((&self.message, ""));
+        let (summary, details) = self.message.split_once(":\n").unwrap_or((&self.message, ""));
         output.error(summary);
-        for error in errors.lines() {
-            output.detail(error);
+        for line in details.lines() {
+            output.detail(line);
         }
         if let Some(place) = &self.place {
-            let place = if place.contains(':') { place.clone() } else { format!("line {place}") };
+            let names_file = place.contains(':');
+            let place = if names_file { place.clone() } else { format!("line {place}") };
             output.detail(&format!("at {place}"));
         }
 
         for finding in &self.findings {
-            let place = match (&self.file, finding.line) {
-                (Some(file), Some(line)) => format!("{file}:{line}: "),
-                (None, Some(line)) => format!("line {line}: "),
-                (_, None) => String::new(),
-            };
-            output.detail(&format!("{place}{} [{}]", finding.message, finding.rule));
-            let path = finding.path.as_deref().unwrap_or_default();
-            for (name, value) in [
-                ("about", finding.subject.as_str()),
-                ("where", path),
-                ("why", &finding.why),
-                ("remedy", &finding.remedy),
-            ] {
-                if !value.is_empty() {
-                    output.detail(&format!("{name}: {value}"));
-                }
-            }
+            self.print_finding(finding, output);
         }
-
         for hint in &self.hints {
             output.hint(hint);
+        }
+    }
+
+    fn print_finding(&self, finding: &Finding, output: &mut Output) {
+        let place = match (&self.file, finding.line) {
+            (Some(file), Some(line)) => format!("{file}:{line}: "),
+            (None, Some(line)) => format!("line {line}: "),
+            (_, None) => String::new(),
+        };
+        output.detail(&format!("{place}{} [{}]", finding.message, finding.rule));
+
+        let details = [
+            ("about", finding.subject.as_str()),
+            ("where", finding.path.as_deref().unwrap_or_default()),
+            ("why", &finding.why),
+            ("remedy", &finding.remedy),
+        ];
+        for (label, text) in details {
+            if !text.is_empty() {
+                output.detail(&format!("{label}: {text}"));
+            }
         }
     }
 }
@@ -299,23 +311,27 @@ impl Error {
         if error.hint.is_empty() { converted } else { converted.hint(error.hint) }
     }
 
-    /// Converts the node's error response. The node's hints refer to HTTP parameters, so they are
-    /// replaced with hints about flags where there is one.
+    /// Converts the node's error response.
     fn from_problem(problem: Problem, token_from: Option<String>) -> Self {
         let Problem { problem_type, status, detail, hint, line, findings, .. } = problem;
-        let mut error = Self::refused(detail).findings(findings);
+        let mut error = Self::refused(detail).with_findings(findings);
         error.place = line.map(|line| line.to_string());
+        // A problem type is a path such as `/problems/not-found`.
         let kind = problem_type.rsplit('/').next().unwrap_or_default();
         error.is_not_found = kind == "not-found";
         error.response = Some(Box::new((problem_type.clone(), status)));
+
+        // The node's own hint refers to HTTP parameters, so hints about flags replace it.
+        let has_privacy_finding =
+            error.findings.iter().any(|finding| finding.rule == "file-content");
         match (kind, token_from) {
-            ("unauthorized", Some(origin)) => error
-                .hint(format!("the token that was sent is from {origin}"))
+            ("unauthorized", Some(token_origin)) => error
+                .hint(format!("the token that was sent is from {token_origin}"))
                 .hint("pass this node's token with `--token-file FILE` or `--data DIR`"),
             ("shrink", _) => error
                 .hint("if the file is complete, import it again with `--allow-shrink`")
                 .hint("`--dry-run --allow-shrink` lists what would be withdrawn"),
-            ("faulty", _) if error.findings.iter().any(|found| found.rule == "file-content") => {
+            ("faulty", _) if has_privacy_finding => {
                 error.hint(
                     "nothing was shared; correct the file, or share it as it is with `--force`",
                 ).hint("`--mask COLUMNS` masks the name and the number in each row that has an identity number")

@@ -41,23 +41,24 @@ use output::Output;
 /// Runs `dela` with these arguments, the first being the program's name, and
 /// returns its exit code.
 pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
-    let (cli, mut output) = match args::parse(arguments) {
-        Invocation::Run(cli) => {
-            let output = Output::new(&cli.global);
-            (cli, output)
-        }
-        Invocation::Exit(answer) => return answer,
+    let cli = match args::parse(arguments) {
+        Invocation::Run(cli) => cli,
+        Invocation::Exit(exit_code) => return exit_code,
     };
+    let mut output = Output::new(&cli.global);
     if let Err(error) = client::proxy_for(&cli.global.node) {
         output.warning(&format!("ignoring the proxy in the environment: {error}"));
     }
-    let gaps = cli.global.gaps.clone();
-    let done = commands::run(*cli, &mut output).and_then(|()| output.finish().map_err(Error::from));
+
+    let gap_log = cli.global.gaps.clone();
+    let result =
+        commands::run(*cli, &mut output).and_then(|()| output.finish().map_err(Error::from));
+
     output.warn_of_unknown_values();
-    if let Some(warning) = gaps.take_warning() {
+    if let Some(warning) = gap_log.take_warning() {
         output.warning(&warning);
     }
-    match done {
+    match result {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             error.report(&mut output);

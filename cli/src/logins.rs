@@ -20,16 +20,14 @@ pub(crate) struct Logins {
 impl Logins {
     /// Finds the current user's folder, which may not exist yet.
     pub(crate) fn of_user() -> Option<Self> {
-        let variable =
+        let path_in_variable =
             |name| env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute());
-        let default = || {
-            if cfg!(windows) {
-                variable("APPDATA")
-            } else {
-                Some(variable("HOME")?.join(".config"))
-            }
+        let config_home = match path_in_variable("XDG_CONFIG_HOME") {
+            Some(folder) => folder,
+            None if cfg!(windows) => path_in_variable("APPDATA")?,
+            None => path_in_variable("HOME")?.join(".config"),
         };
-        Some(Self { folder: variable("XDG_CONFIG_HOME").or_else(default)?.join("dela") })
+        Some(Self { folder: config_home.join("dela") })
     }
 
     /// Returns the file with the URL of the default node.

@@ -11,8 +11,8 @@ use dela_catalogue::vocabulary::names;
 use dela_protocol::api::DatasetSummary;
 use dela_protocol::id::{AgencyId, EntityId};
 
-pub(crate) use self::edition::{EditionName, file_behind};
-use crate::client::{Client, SearchQuery};
+pub(crate) use self::edition::{EditionName, file_name_for_address};
+use crate::client::{Client, SearchQuery, build_query};
 use crate::error::Error;
 use crate::output::{clean, title};
 
@@ -27,6 +27,9 @@ const TITLE_WORDS_MAX: usize = 8;
 
 /// The most pages of search results, of 100 each, in which a title is looked for.
 const TITLE_PAGES_MAX: usize = 50;
+
+/// The agency filter of a lookup among all datasets.
+const ANY_AGENCY: Option<AgencyId> = None;
 
 const SEARCH_HINT: &str = "`dela search WORDS` lists datasets with their ids";
 
@@ -63,7 +66,7 @@ impl FromStr for DatasetName {
 
 impl DatasetName {
     /// Removes `_file` from the URL of a table's page, and returns its value.
-    pub(crate) fn take_file(&mut self) -> Option<String> {
+    pub(crate) fn take_file_from_url(&mut self) -> Option<String> {
         let Self::Iri(url) = self else { return None };
         let (path, query) = url.split('#').next()?.split_once('?')?;
         let (files, others): (Vec<_>, Vec<_>) =
@@ -75,42 +78,42 @@ impl DatasetName {
 
     /// Returns the id or id prefix to send to the node. Any other name is looked up first.
     pub(crate) fn resolve(&self, client: &Client) -> Result<String, Error> {
-        let iri = match self {
-            Self::Id(id) => return Ok(id.clone()),
-            Self::Title(title) => return find_title(client, title, None),
-            Self::Iri(iri) => iri,
-        };
-        let page = client.datasets_with_iri(iri)?.value;
-        match page.datasets.as_slice() {
-            // A title such as "Skola:betyg" has the form of an IRI.
-            [] if !iri.contains('/') && !iri.starts_with("urn:") => find_title(client, iri, None),
-            [] => id_in_url(iri)?.ok_or_else(|| {
-                Error::not_found(format!("no dataset has the IRI {iri}")).hint(SEARCH_HINT)
-            }),
-            [dataset] => Ok(dataset.id.to_string()),
-            several => Err(ambiguous(&format!("agencies describe {iri}"), several)),
+        match self {
+            Self::Id(id) => Ok(id.clone()),
+            Self::Title(title) => find_id_by_title(client, title, ANY_AGENCY),
+            Self::Iri(iri) => find_id_by_iri(client, iri),
         }
     }
 
     /// Like [`Self::resolve`], but looks for a title only among the agency's own datasets.
     pub(crate) fn resolve_own(&self, client: &Client) -> Result<String, Error> {
         match self {
-            Self::Title(title) => find_title(client, title, Some(client.status()?.value.agency)),
+            Self::Title(title) => {
+                find_id_by_title(client, title, Some(client.status()?.value.agency))
+            }
             other => other.resolve(client),
         }
     }
 
     /// Returns an id or an IRI, and looks for a title only among one agency's datasets.
-    pub(crate) fn among(&self, client: &Client, agency: AgencyId) -> Result<String, Error> {
+    pub(crate) fn resolve_in_agency(
+        &self,
+        client: &Client,
+        agency: AgencyId,
+    ) -> Result<String, Error> {
         match self {
-            Self::Title(title) => find_title(client, title, Some(agency)),
+            Self::Title(title) => find_id_by_title(client, title, Some(agency)),
             other => other.id_or_iri(client),
         }
     }
 
-    /// Like [`Self::among`], and a title may also be that of a specification.
-    pub(crate) fn to_hand_over(&self, client: &Client, agency: AgencyId) -> Result<String, Error> {
-        match (self.among(client, agency), self) {
+    /// Like [`Self::resolve_in_agency`], and a title may also be that of a specification.
+    pub(crate) fn resolve_for_handover(
+        &self,
+        client: &Client,
+        agency: AgencyId,
+    ) -> Result<String, Error> {
+        match (self.resolve_in_agency(client, agency), self) {
             (Err(error), Self::Title(title)) if error.is_not_found => {
                 find_specification(client, title)?.ok_or(error)
             }
@@ -149,9 +152,10 @@ impl DatasetName {
             });
         }
 
-        match find_title(client, title, None) {
+        // A title that both a dataset and a specification have means the dataset.
+        match find_id_by_title(client, title, ANY_AGENCY) {
             Err(error) if error.is_not_found => find_specification(client, title)?.ok_or(error),
-            found => found,
+            result => result,
         }
     }
 
@@ -168,18 +172,23 @@ impl DatasetName {
 /// Returns the id in the URL of a dataset or a specification on any node. A URL that selects a file
 /// or rows is refused, because the command would ignore the selection.
 fn id_in_url(url: &str) -> Result<Option<String>, Error> {
-    let url = url.split('#').next().unwrap_or(url);
-    let (path, query) = url.split_once('?').unwrap_or((url, ""));
-    let mut prefixes = ["/dataset/", "/api/v1/datasets/", "/specification/"].into_iter();
-    let Some((_, rest)) = prefixes.find_map(|prefix| path.split_once(prefix)) else {
+    const PATHS_BEFORE_ID: [&str; 3] = ["/dataset/", "/api/v1/datasets/", "/specification/"];
+
+    let without_fragment = url.split('#').next().unwrap_or(url);
+    let (path, query) = without_fragment.split_once('?').unwrap_or((without_fragment, ""));
+    let Some((_, from_id)) = PATHS_BEFORE_ID.iter().find_map(|prefix| path.split_once(prefix))
+    else {
         return Ok(None);
     };
-    let id = rest.split(['/', '.']).next().unwrap_or_default();
+    // A further segment or an extension may follow the id.
+    let id = from_id.split(['/', '.']).next().unwrap_or_default();
     if id.parse::<EntityId>().is_err() {
         return Ok(None);
     }
-    let has_selection = query.split('&').any(|pair| !pair.is_empty() && !pair.starts_with("lang="));
-    if has_selection || rest.contains("/file/") {
+
+    let selects_rows = query.split('&').any(|pair| !pair.is_empty() && !pair.starts_with("lang="));
+    let selects_file = from_id.contains("/file/");
+    if selects_rows || selects_file {
         let hint =
             format!("name it as {id:.ID_DIGITS_MIN$}, and select with the command's arguments");
         return Err(
@@ -189,93 +198,122 @@ fn id_in_url(url: &str) -> Result<Option<String>, Error> {
     Ok(Some(id.to_owned()))
 }
 
+/// Returns the id of the one dataset with an IRI, or the id in the URL of its page.
+fn find_id_by_iri(client: &Client, iri: &str) -> Result<String, Error> {
+    let datasets = client.datasets_with_iri(iri)?.value.datasets;
+    // A title such as "Skola:betyg" has the form of an IRI.
+    let may_be_title = !iri.contains('/') && !iri.starts_with("urn:");
+    match datasets.as_slice() {
+        [] if may_be_title => find_id_by_title(client, iri, ANY_AGENCY),
+        [] => id_in_url(iri)?.ok_or_else(|| {
+            Error::not_found(format!("no dataset has the IRI {iri}")).hint(SEARCH_HINT)
+        }),
+        [dataset] => Ok(dataset.id.to_string()),
+        several => Err(ambiguous_dataset_error(&format!("agencies describe {iri}"), several)),
+    }
+}
+
 /// Returns the id of the one dataset with a title, among those of one agency or of all.
-fn find_title(client: &Client, wanted: &str, agency: Option<AgencyId>) -> Result<String, Error> {
+fn find_id_by_title(
+    client: &Client,
+    title: &str,
+    agency: Option<AgencyId>,
+) -> Result<String, Error> {
+    let mut query = query_for_title(title, agency);
+    let mut candidates = Vec::new();
+    for _ in 0..TITLE_PAGES_MAX {
+        let page = match client.search(&query) {
+            Ok(answer) => answer.value,
+            // Nodes up to 0.3.0 cannot sort by id, so the search is repeated without sorting.
+            Err(error) if error.status() == Some(400) && query.sort.is_some() => {
+                query.sort = None;
+                continue;
+            }
+            Err(error) => return Err(error.into()),
+        };
+        candidates.extend(page.datasets);
+        query.after = page.next;
+        if query.after.is_none() {
+            return only_with_title(title, candidates);
+        }
+    }
+    Err(Error::refused(format!("too many datasets match \"{title}\"")).hint(SEARCH_HINT))
+}
+
+fn query_for_title(title: &str, agency: Option<AgencyId>) -> SearchQuery {
     // Punctuation could be read as search syntax.
-    let words =
-        wanted.split_whitespace().map(|word| word.trim_matches(|c: char| !c.is_alphanumeric()));
-    let words: Vec<&str> = words.take(TITLE_WORDS_MAX).collect();
-    let mut query = SearchQuery {
+    let words: Vec<&str> = title
+        .split_whitespace()
+        .map(|word| word.trim_matches(|c: char| !c.is_alphanumeric()))
+        .take(TITLE_WORDS_MAX)
+        .collect();
+    let mut filters = vec![("match", "all".to_owned())];
+    filters.extend(agency.map(|id| ("agency", id.to_string())));
+    SearchQuery {
         words: words.join(" ").to_lowercase(),
-        filters: vec![("match", "all".to_owned())],
+        filters,
         sort: Some("id"),
         limit: Some(100),
         after: None,
-    };
-    query.filters.extend(agency.map(|id| ("agency", id.to_string())));
-    let mut similar = Vec::new();
-    for _ in 0..TITLE_PAGES_MAX {
-        let page = match client.search(&query) {
-            // Nodes up to 0.3.0 cannot sort by id.
-            Err(error) if error.status() == Some(400) && query.sort.take().is_some() => continue,
-            page => page?.value,
-        };
-        similar.extend(page.datasets);
-        query.after = page.next;
-        if query.after.is_none() {
-            return only_with_title(wanted, similar);
-        }
     }
-    Err(Error::refused(format!("too many datasets match \"{wanted}\"")).hint(SEARCH_HINT))
 }
 
 /// Returns the id of the specification with a title, if there is one.
-fn find_specification(client: &Client, wanted: &str) -> Result<Option<String>, Error> {
-    let mut found = Vec::new();
-    let mut after: Option<String> = None;
+fn find_specification(client: &Client, title: &str) -> Result<Option<String>, Error> {
+    let mut with_title = Vec::new();
+    let mut cursor: Option<String> = None;
     for _ in 0..TITLE_PAGES_MAX {
-        let mut query = vec![("q", wanted)];
-        if let Some(id) = after.as_deref() {
-            query.push(("after", id));
-        }
+        let query = build_query(&[("q", Some(title)), ("after", cursor.as_deref())]);
         let page = match client.specifications(&query) {
             // The first releases have no specifications.
             Err(error) if error.status() == Some(404) => return Ok(None),
-            page => page?.value,
+            result => result?.value,
         };
-
-        found.extend(
-            page.specifications
-                .into_iter()
-                .filter(|specification| fold(&specification.title) == fold(wanted)),
-        );
-        after = page.next.map(|id| id.to_string());
-        if after.is_none() {
+        for specification in page.specifications {
+            if fold_title(&specification.title) == fold_title(title) {
+                with_title.push(specification);
+            }
+        }
+        cursor = page.next.map(|id| id.to_string());
+        if cursor.is_none() {
             break;
         }
     }
 
-    if found.len() > 1 {
-        let message = format!("{} specifications have the title \"{wanted}\"", found.len());
-        let shown = found.iter().take(CANDIDATES_SHOWN_MAX);
-        let hints = shown
+    if with_title.len() > 1 {
+        let message = format!("{} specifications have the title \"{title}\"", with_title.len());
+        let hints = with_title
+            .iter()
+            .take(CANDIDATES_SHOWN_MAX)
             .map(|candidate| format!("{} is from {}", candidate.id, clean(&candidate.agency_name)));
         return Err(Error::refused(message).hints(hints));
     }
-    Ok(found.first().map(|only| only.id.to_string()))
+    Ok(with_title.first().map(|specification| specification.id.to_string()))
 }
 
 /// Returns a title without differences in spacing and letter case.
-fn fold(title: &str) -> String {
+fn fold_title(title: &str) -> String {
     title.split_whitespace().collect::<Vec<_>>().join(" ").to_lowercase()
 }
 
-fn only_with_title(wanted: &str, found: Vec<DatasetSummary>) -> Result<String, Error> {
+fn only_with_title(wanted: &str, candidates: Vec<DatasetSummary>) -> Result<String, Error> {
     let has_title = |dataset: &DatasetSummary| {
-        dataset.title.iter().any(|title| fold(&title.text) == fold(wanted))
+        dataset.title.iter().any(|title| fold_title(&title.text) == fold_title(wanted))
     };
-    let (exact, similar): (Vec<_>, Vec<_>) = found.into_iter().partition(has_title);
+    let (exact, similar): (Vec<_>, Vec<_>) = candidates.into_iter().partition(has_title);
     match exact.as_slice() {
         [] => {
             let error = Error::not_found(format!("no dataset has the id or title \"{wanted}\""));
             Err(with_candidates(error, &similar).hint(SEARCH_HINT))
         }
         [dataset] => Ok(dataset.id.to_string()),
-        several => Err(ambiguous(&format!("datasets have the title \"{wanted}\""), several)),
+        several => {
+            Err(ambiguous_dataset_error(&format!("datasets have the title \"{wanted}\""), several))
+        }
     }
 }
 
-fn ambiguous(fact: &str, datasets: &[DatasetSummary]) -> Error {
+fn ambiguous_dataset_error(fact: &str, datasets: &[DatasetSummary]) -> Error {
     with_candidates(Error::refused(format!("{} {fact}", datasets.len())), datasets)
 }
 
@@ -287,103 +325,114 @@ fn with_candidates(error: Error, datasets: &[DatasetSummary]) -> Error {
 }
 
 /// Resolves an agency's id, id prefix, name or organisation number.
-pub(crate) fn agency(client: &Client, name: &str) -> Result<AgencyId, Error> {
+pub(crate) fn resolve_agency(client: &Client, name: &str) -> Result<AgencyId, Error> {
     find_agency(client, name, |name, typed| names::fold(name).contains(&names::fold(typed)))
 }
 
-/// Like [`agency`], for a report. The name of a former member, which only the node's reports know, is
+/// Like [`resolve_agency`], for a report. The name of a former member, which only the node's reports know, is
 /// returned as it is.
-pub(crate) fn member(client: &Client, name: &str) -> Result<String, Error> {
-    match agency(client, name) {
+pub(crate) fn resolve_member(client: &Client, name: &str) -> Result<String, Error> {
+    match resolve_agency(client, name) {
         Ok(id) => Ok(id.to_string()),
         Err(_) if client.network_report(&[("agency", name)]).is_ok() => Ok(name.to_owned()),
         Err(unknown) => Err(unknown),
     }
 }
 
-/// Like [`agency`], for a command that changes something: a part of a word matches nothing.
-pub(crate) fn agency_to_change(client: &Client, name: &str) -> Result<AgencyId, Error> {
+/// Like [`resolve_agency`], for a command that changes something: a part of a word matches nothing.
+pub(crate) fn resolve_agency_to_change(client: &Client, name: &str) -> Result<AgencyId, Error> {
     find_agency(client, name, has_words)
 }
 
 /// Returns whether `typed` is one word of a name, or its first words. Its last words may be the whole
 /// name of another agency.
 fn has_words(name: &str, typed: &str) -> bool {
-    let [name, typed] =
-        [name, typed].map(|it| it.split_whitespace().map(names::fold).collect::<Vec<_>>());
-    name.starts_with(&typed) || matches!(typed.as_slice(), [word] if name.contains(word))
+    let folded_words = |text: &str| text.split_whitespace().map(names::fold).collect::<Vec<_>>();
+    let name_words = folded_words(name);
+    match folded_words(typed).as_slice() {
+        [word] => name_words.contains(word),
+        typed_words => name_words.starts_with(typed_words),
+    }
 }
 
 fn find_agency(
     client: &Client,
     name: &str,
-    is_part: fn(&str, &str) -> bool,
+    is_partial_match: fn(&str, &str) -> bool,
 ) -> Result<AgencyId, Error> {
     let name = name.trim();
     if let Ok(id) = name.parse() {
         return Ok(id);
     }
 
-    let mut agencies = Vec::new();
-    let mut after = None;
-    loop {
-        let page = client.agencies(after.as_deref())?.value;
-        agencies.extend(page.agencies.into_iter().map(|agency| (agency.id, agency.name)));
-        if page.next.is_none() || page.next == after {
-            break;
-        }
-        after = page.next;
-    }
-
-    match matching(name, agencies.clone(), is_part).as_slice() {
+    let agencies = fetch_agency_names(client)?;
+    match match_agencies(name, agencies.clone(), is_partial_match).as_slice() {
         // The list has no organisation numbers, so the node looks them up.
         [] if names::organisation_number(name).is_some() => Ok(client.agency(name)?.value.id),
-        [] => {
-            let similar =
-                names::similar(name, agencies.iter().map(|(_, name)| (name.clone(), name)));
-            let hints =
-                similar.into_iter().map(|name| format!("did you mean \"{}\"?", clean(name)));
-            let error = Error::refused(format!("no agency matches \"{name}\""));
-            Err(error.hints(hints).hint("`dela agencies` lists them with their ids"))
-        }
+        [] => Err(unknown_agency_error(name, &agencies)),
         [(id, _)] => Ok(*id),
-        several => Err(ambiguous_agency(name, several)),
+        several => Err(ambiguous_agency_error(name, several)),
     }
+}
+
+fn fetch_agency_names(client: &Client) -> Result<Vec<(AgencyId, String)>, Error> {
+    let mut agencies = Vec::new();
+    let mut cursor = None;
+    loop {
+        let page = client.agencies(cursor.as_deref())?.value;
+        agencies.extend(page.agencies.into_iter().map(|agency| (agency.id, agency.name)));
+        // A cursor that does not advance would make the loop endless.
+        if page.next.is_none() || page.next == cursor {
+            return Ok(agencies);
+        }
+        cursor = page.next;
+    }
+}
+
+/// Returns the error for an unknown agency name, with similar names as hints.
+fn unknown_agency_error(name: &str, agencies: &[(AgencyId, String)]) -> Error {
+    let similar = names::similar(name, agencies.iter().map(|(_, name)| (name.clone(), name)));
+    let hints = similar.into_iter().map(|name| format!("did you mean \"{}\"?", clean(name)));
+    let error = Error::refused(format!("no agency matches \"{name}\""));
+    error.hints(hints).hint("`dela agencies` lists them with their ids")
 }
 
 /// Returns the agencies that match an id, an id prefix or a whole name. If there are none, returns
 /// those whose names have its [whole words](has_words).
-pub(crate) fn named(
+pub(crate) fn agencies_named(
     name: &str,
     agencies: impl IntoIterator<Item = (AgencyId, String)>,
 ) -> Vec<(AgencyId, String)> {
-    matching(name, agencies, has_words)
+    match_agencies(name, agencies, has_words)
 }
 
 /// Returns the agencies with this name or id prefix, or else those whose name matches in part.
-fn matching(
-    name: &str,
+fn match_agencies(
+    typed: &str,
     agencies: impl IntoIterator<Item = (AgencyId, String)>,
-    is_part: fn(&str, &str) -> bool,
+    is_partial_match: fn(&str, &str) -> bool,
 ) -> Vec<(AgencyId, String)> {
-    let digits = name.trim().to_lowercase();
-    let wanted = names::fold(name);
+    let id_prefix = typed.trim().to_lowercase();
+    let may_be_id = is_id(&id_prefix, AgencyId::BYTES);
+    let folded_name = names::fold(typed);
+    let may_be_name = !folded_name.is_empty();
+
     let mut exact = Vec::new();
     let mut partial = Vec::new();
-    for (id, its_name) in agencies {
-        let folded = names::fold(&its_name);
-        let by_id = is_id(&digits, AgencyId::BYTES) && id.to_string().starts_with(&digits);
-        if by_id || (folded == wanted && !wanted.is_empty()) {
-            exact.push((id, its_name));
-        } else if !wanted.is_empty() && is_part(&its_name, name) {
-            partial.push((id, its_name));
+    for (id, name) in agencies {
+        let has_id = may_be_id && id.to_string().starts_with(&id_prefix);
+        let has_name = may_be_name && names::fold(&name) == folded_name;
+        if has_id || has_name {
+            exact.push((id, name));
+        } else if may_be_name && is_partial_match(&name, typed) {
+            partial.push((id, name));
         }
     }
     if exact.is_empty() { partial } else { exact }
 }
 
 /// Returns the error for an ambiguous agency name, with the candidates as hints.
-pub(crate) fn ambiguous_agency(name: &str, agencies: &[(AgencyId, String)]) -> Error {
+pub(crate) fn ambiguous_agency_error(name: &str, agencies: &[(AgencyId, String)]) -> Error {
     let message = format!("\"{name}\" matches {} agencies", agencies.len());
     let shown = agencies.iter().take(CANDIDATES_SHOWN_MAX);
     Error::refused(message)

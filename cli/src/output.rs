@@ -78,7 +78,7 @@ impl Output {
             quiet: global.quiet,
             stdout_is_terminal,
             columns: if stdout_is_terminal { columns } else { None },
-            languages: languages(),
+            languages: languages_of_locale(),
             unknown: global.unknown.clone(),
         }
     }
@@ -114,27 +114,27 @@ impl Output {
     }
 
     /// Returns the node's own value, marked as unknown, if the enum `field` of `object` holds a
-    /// placeholder. Code that shows an enum of a response must call this or [`Self::label`].
-    pub(crate) fn unknown(&self, object: &impl Serialize, field: &str) -> Option<String> {
+    /// placeholder. Code that shows an enum of a response must call this or [`Self::enum_label`].
+    pub(crate) fn unknown_variant(&self, object: &impl Serialize, field: &str) -> Option<String> {
         self.unknown.find(object, field).map(|value| format!("\"{}\" (unknown)", clean(&value)))
     }
 
     /// Returns the text to show for the enum `field` of `object`: `known`, unless the node sent
     /// a value that this version does not know.
-    pub(crate) fn label(&self, object: &impl Serialize, field: &str, known: &str) -> String {
-        self.unknown(object, field).unwrap_or_else(|| known.to_owned())
+    pub(crate) fn enum_label(&self, object: &impl Serialize, field: &str, known: &str) -> String {
+        self.unknown_variant(object, field).unwrap_or_else(|| known.to_owned())
     }
 
     /// Warns once about the unknown enum values in the responses so far. JSON output contains them
     /// unchanged, and needs no warning.
     pub(crate) fn warn_of_unknown_values(&mut self) {
-        let unknown = self.unknown.take();
+        let unknown_values = self.unknown.take();
         if self.json {
             return;
         }
 
-        let Some((field, value)) = unknown.first() else { return };
-        let more = match unknown.len() - 1 {
+        let Some((field, value)) = unknown_values.first() else { return };
+        let more = match unknown_values.len() - 1 {
             0 => String::new(),
             more => format!(" and {more} more"),
         };
@@ -242,13 +242,14 @@ impl Output {
             io::copy(&mut body, &mut stdout)?;
             return stdout.flush();
         }
-        let mut lines = BufReader::new(body);
+
+        // A terminal would act on control characters, so all but white space are replaced.
+        let is_unsafe = |c: char| text::is_terminal_control(c) && !matches!(c, '\n' | '\t' | '\r');
+        let mut reader = BufReader::new(body);
         let mut line = Vec::new();
-        while lines.read_until(b'\n', &mut line)? > 0 {
-            let shown = String::from_utf8_lossy(&line);
-            let active =
-                |c: char| text::is_terminal_control(c) && c != '\n' && c != '\t' && c != '\r';
-            write!(self.stdout, "{}", shown.replace(active, "\u{FFFD}"))?;
+        while reader.read_until(b'\n', &mut line)? > 0 {
+            let printable = String::from_utf8_lossy(&line).replace(is_unsafe, "\u{FFFD}");
+            write!(self.stdout, "{printable}")?;
             line.clear();
         }
         Ok(())
@@ -298,10 +299,19 @@ impl Output {
         drop(writeln!(self.stderr, "{text}"));
     }
 
+    /// Returns a progress bar that counts bytes.
+    pub(crate) fn byte_progress(&self, total: u64, message: &str) -> ProgressBar {
+        self.progress(total, message, "{bytes}/{total_bytes}")
+    }
+
+    /// Returns a progress bar that counts items, such as rows.
+    pub(crate) fn item_progress(&self, total: u64, message: &str) -> ProgressBar {
+        self.progress(total, message, "{human_pos}/{human_len}")
+    }
+
     /// Returns a progress bar, which is visible only on a terminal and without `--quiet`.
-    pub(crate) fn progress(&self, total: u64, message: &str, of_bytes: bool) -> ProgressBar {
-        let bar = self.hidden_or(ProgressBar::new(total));
-        let counter = if of_bytes { "{bytes}/{total_bytes}" } else { "{human_pos}/{human_len}" };
+    fn progress(&self, total: u64, message: &str, counter: &str) -> ProgressBar {
+        let bar = self.hidden_if_quiet(ProgressBar::new(total));
         let template = format!("{{msg}} {{wide_bar:.cyan/dim}} {counter} {{eta}}");
         if let Ok(style) = ProgressStyle::with_template(&template) {
             bar.set_style(style);
@@ -312,7 +322,7 @@ impl Output {
 
     /// Returns a spinner for work of unknown length.
     pub(crate) fn spinner(&self, message: &str) -> ProgressBar {
-        let bar = self.hidden_or(ProgressBar::new_spinner());
+        let bar = self.hidden_if_quiet(ProgressBar::new_spinner());
         bar.set_message(message.to_owned());
         if !bar.is_hidden() {
             bar.enable_steady_tick(Duration::from_millis(120));
@@ -328,7 +338,7 @@ impl Output {
         result
     }
 
-    fn hidden_or(&self, bar: ProgressBar) -> ProgressBar {
+    fn hidden_if_quiet(&self, bar: ProgressBar) -> ProgressBar {
         if self.quiet { ProgressBar::hidden() } else { bar }
     }
 
@@ -341,26 +351,32 @@ impl Output {
 /// Writes a file atomically, through a temporary file beside it.
 pub(crate) fn write_file(path: &Path, mut body: impl Read) -> io::Result<u64> {
     // A device or a pipe, such as /dev/null, must be written to and not replaced.
-    if path.metadata().is_ok_and(|found| !found.is_file()) {
+    if path.metadata().is_ok_and(|metadata| !metadata.is_file()) {
         return io::copy(&mut body, &mut fs::File::create(path)?);
     }
+
     // A symbolic link stays, and its target is replaced.
-    let path = &path.canonicalize().unwrap_or_else(|_| path.to_owned());
-    let mut name = path.file_name().unwrap_or_default().to_owned();
-    name.push(".part");
-    let part = path.with_file_name(name);
-    let written = fs::File::create(&part)
-        .and_then(|mut file| io::copy(&mut body, &mut file))
-        .and_then(|bytes| fs::rename(&part, path).map(|()| bytes));
-    if written.is_err() {
-        // Remove the partial file. It may not exist, so a failure is ignored.
-        drop(fs::remove_file(&part));
+    let target = path.canonicalize().unwrap_or_else(|_| path.to_owned());
+    let mut temporary_name = target.file_name().unwrap_or_default().to_owned();
+    temporary_name.push(".part");
+    let temporary = target.with_file_name(temporary_name);
+
+    let result = write_then_rename(&mut body, &temporary, &target);
+    if result.is_err() {
+        // The temporary file may not exist, so a failure to remove it is ignored.
+        drop(fs::remove_file(&temporary));
     }
-    written
+    result
+}
+
+fn write_then_rename(mut body: impl Read, temporary: &Path, target: &Path) -> io::Result<u64> {
+    let bytes_written = io::copy(&mut body, &mut fs::File::create(temporary)?)?;
+    fs::rename(temporary, target)?;
+    Ok(bytes_written)
 }
 
 /// Returns Swedish and English in order of preference, according to the locale.
-fn languages() -> [&'static str; 2] {
+fn languages_of_locale() -> [&'static str; 2] {
     let locale = ["LC_ALL", "LC_MESSAGES", "LANG"]
         .into_iter()
         .filter_map(|name| env::var(name).ok())

@@ -20,7 +20,7 @@ use crate::format::{InputFormat, Profile};
 use crate::output::Output;
 
 /// Returns the argument if it is an http or https URL.
-pub(crate) fn address(name: &str) -> Option<&str> {
+pub(crate) fn as_web_url(name: &str) -> Option<&str> {
     let is_url = |scheme: &str| {
         name.get(..scheme.len()).is_some_and(|start| start.eq_ignore_ascii_case(scheme))
     };
@@ -58,7 +58,7 @@ impl Source {
     pub(crate) fn read(name: &str) -> Result<Self, Error> {
         let source = if name == "-" {
             read_stdin()?
-        } else if address(name).is_some() {
+        } else if as_web_url(name).is_some() {
             return Err(Error::usage(format!("{name} is a URL, but this command needs a file"))
                 .hint(
                     "download it and pass its path, or use `dela import` to import a whole \
@@ -90,8 +90,10 @@ impl Source {
         base: Option<&str>,
         options: CheckOptions,
     ) -> Result<CheckReport, Error> {
-        let guess = InputFormat::of_media_type(self.media_type);
-        let form = format.or(guess).and_then(|format| Form::from_name(format.name()));
+        let format = format.or(InputFormat::of_media_type(self.media_type));
+
+        // The catalogue library has its own types for the format and the options.
+        let form = format.and_then(|format| Form::from_name(format.name()));
         let options = check::CheckOptions {
             profile: match options.profile {
                 Profile::DcatApSe => export::Profile::DcatApSe,
@@ -99,8 +101,8 @@ impl Source {
             },
             language: Language::of_tag(options.language).unwrap_or(Language::English),
         };
-        let read = reading::check(&self.bytes, form, base, options);
-        read.map_err(|error| Error::unreadable(error).in_file(&self.name))
+        reading::check(&self.bytes, form, base, options)
+            .map_err(|error| Error::unreadable(error).in_file(&self.name))
     }
 
     /// Calls `send` with the contents as an [`Upload`], and shows a spinner meanwhile.
@@ -195,7 +197,7 @@ pub(crate) fn read_schema_file(path: &str) -> Result<Vec<u8>, Error> {
 }
 
 /// Prints the first `shown_max` findings in full, and the number of the rest.
-pub(crate) fn findings(
+pub(crate) fn print_findings(
     output: &mut Output,
     name: &str,
     findings: &[dela_protocol::api::Finding],

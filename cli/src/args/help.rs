@@ -156,22 +156,25 @@ fn command_line((name, summary): &(&str, &str)) -> String {
 /// Returns the examples of a command such as `job add`, with those of its subcommands.
 pub(super) fn examples(path: &str) -> Option<String> {
     // Every start looks up every command, so the file is read only once.
-    static BY_COMMAND: LazyLock<BTreeMap<&str, Vec<&str>>> = LazyLock::new(|| {
-        let mut by_command: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-        let mut paths = BTreeSet::new();
-        for line in EXAMPLES.lines() {
-            if !line.starts_with(' ') {
-                paths = possible_paths(line);
-            }
-            for path in &paths {
-                by_command.entry(path).or_default().push(line);
-            }
-        }
-        by_command
-    });
+    static BY_COMMAND: LazyLock<BTreeMap<&str, Vec<&str>>> = LazyLock::new(examples_by_command);
 
     let lines = BY_COMMAND.get(path)?;
     Some(format!("Examples:\n  {}", lines.join("\n  ")))
+}
+
+fn examples_by_command() -> BTreeMap<&'static str, Vec<&'static str>> {
+    let mut by_command: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    let mut current_commands = BTreeSet::new();
+    for line in EXAMPLES.lines() {
+        let continues_previous_line = line.starts_with(' ');
+        if !continues_previous_line {
+            current_commands = possible_paths(line);
+        }
+        for command in &current_commands {
+            by_command.entry(command).or_default().push(line);
+        }
+    }
+    by_command
 }
 
 /// Returns every run of words that follows `dela` in a line, such as `job` and `job add`.

@@ -43,11 +43,28 @@ fn list_fields(path: &str) -> Option<&'static [&'static str]> {
 
 /// Adds `--csv` and `--jsonl` to a command that prints a list.
 pub(super) fn with_flags(command: Command, path: &str) -> Command {
-    if list_fields(path).is_none() {
+    let prints_list = list_fields(path).is_some();
+    if !prints_list {
         return command;
     }
-    // With these arguments, the command prints something else.
-    let conflicts: &[&str] = match path {
+
+    let format_flag = |name: &'static str, help: &'static str| {
+        Arg::new(name)
+            .long(name)
+            .help(help)
+            .help_heading(None)
+            .action(ArgAction::SetTrue)
+            .conflicts_with("json")
+            .conflicts_with_all(arguments_without_list(path))
+    };
+    command
+        .arg(format_flag("csv", "Print the list as CSV").conflicts_with("jsonl"))
+        .arg(format_flag("jsonl", "Print the list as JSON Lines, one object per line"))
+}
+
+/// Returns the arguments with which a command prints something other than its list.
+fn arguments_without_list(command_path: &str) -> &'static [&'static str] {
+    match command_path {
         "search" => &["facets"],
         "agencies" => &["agency"],
         "hide" => &["dataset"],
@@ -55,32 +72,28 @@ pub(super) fn with_flags(command: Command, path: &str) -> Command {
         "federation motions" => &["motion"],
         "suggestions" => &["dismiss", "restore"],
         _ => &[],
-    };
-    let flag = |name: &'static str, help: &'static str| {
-        let flag =
-            Arg::new(name).long(name).help(help).help_heading(None).action(ArgAction::SetTrue);
-        flag.conflicts_with("json").conflicts_with_all(conflicts)
-    };
-    command
-        .arg(flag("csv", "Print the list as CSV").conflicts_with("jsonl"))
-        .arg(flag("jsonl", "Print the list as JSON Lines, one object per line"))
+    }
 }
 
 /// Returns the format that the flags select.
-pub(super) fn format(mut matches: &ArgMatches) -> Result<Option<ListFormat>, clap::Error> {
-    let mut names = Vec::new();
-    let mut fields = None;
-    let mut flag = None;
-    while let Some((name, nested)) = matches.subcommand() {
-        names.push(name);
-        fields = list_fields(&names.join(" "));
-        if fields.is_some() {
-            flag = flag.or(["csv", "jsonl"].into_iter().find(|flag| nested.get_flag(flag)));
+pub(super) fn selected_format(mut matches: &ArgMatches) -> Result<Option<ListFormat>, clap::Error> {
+    // The flag may be given at any level, but the innermost subcommand must print a list.
+    let mut command_path = Vec::new();
+    let mut innermost_fields = None;
+    let mut format_flag = None;
+    while let Some((name, subcommand)) = matches.subcommand() {
+        command_path.push(name);
+        innermost_fields = list_fields(&command_path.join(" "));
+        if innermost_fields.is_some() && format_flag.is_none() {
+            format_flag = ["csv", "jsonl"].into_iter().find(|flag| subcommand.get_flag(flag));
         }
-        matches = nested;
+        matches = subcommand;
     }
-    let Some(flag) = flag else { return Ok(None) };
-    let misplaced =
-        || clap::Error::raw(ErrorKind::ArgumentConflict, format!("--{flag} is only for lists"));
-    Ok(Some(ListFormat { is_csv: flag == "csv", fields: fields.ok_or_else(misplaced)? }))
+
+    let Some(flag) = format_flag else { return Ok(None) };
+    let Some(fields) = innermost_fields else {
+        let message = format!("--{flag} is only for lists");
+        return Err(clap::Error::raw(ErrorKind::ArgumentConflict, message));
+    };
+    Ok(Some(ListFormat { is_csv: flag == "csv", fields }))
 }

@@ -28,7 +28,7 @@ pub struct AddressError {
     reason: String,
 }
 
-fn refuse(reason: impl Into<String>) -> AddressError {
+fn invalid_address(reason: impl Into<String>) -> AddressError {
     AddressError { reason: reason.into() }
 }
 
@@ -55,7 +55,7 @@ impl NodeAddress {
 
     fn of_socket(path: &str) -> Result<Self, AddressError> {
         if !cfg!(unix) {
-            return Err(refuse("this system has no Unix sockets"));
+            return Err(invalid_address("this system has no Unix sockets"));
         }
         Ok(Self {
             base: "http://localhost".to_owned(),
@@ -105,102 +105,117 @@ impl FromStr for NodeAddress {
     fn from_str(text: &str) -> Result<Self, AddressError> {
         let text = text.trim();
         if text.is_empty() {
-            return Err(refuse("the URL is empty"));
+            return Err(invalid_address("the URL is empty"));
         }
         if let Some(path) = text.strip_prefix("unix:/") {
             return Self::of_socket(path);
         }
 
-        let (scheme, rest) = text.split_once("://").unwrap_or(("http", text));
+        let (scheme, after_scheme) = text.split_once("://").unwrap_or(("http", text));
         let scheme = scheme.to_ascii_lowercase();
         if scheme != "http" && scheme != "https" {
-            return Err(refuse(format!("the scheme must be http or https, not {scheme}")));
+            return Err(invalid_address(format!("the scheme must be http or https, not {scheme}")));
         }
-        if rest.contains(['?', '#']) {
-            return Err(refuse("a node's URL cannot contain `?` or `#`"));
+        if after_scheme.contains(['?', '#']) {
+            return Err(invalid_address("a node's URL cannot contain `?` or `#`"));
         }
 
-        let (authority, path) = rest.split_once('/').unwrap_or((rest, ""));
+        let (authority, path) = after_scheme.split_once('/').unwrap_or((after_scheme, ""));
         if authority.contains('@') {
-            return Err(refuse(
+            return Err(invalid_address(
                 "a node's URL cannot contain a user name (authenticate with --token-file)",
             ));
         }
         let (host, port) = split_port(authority)?;
         check_host(host)?;
-
-        // The URL of the API is often given for that of the node.
-        let path = format!("/{}", path.trim_matches('/'));
-        let path = path.strip_suffix("/api/v1").unwrap_or(&path).trim_matches('/');
-        if !path.bytes().all(|byte| byte.is_ascii_graphic() && !b"\"<>\\^`{|}".contains(&byte)) {
-            return Err(refuse("the path contains characters that are not allowed in a URL"));
-        }
+        let path_prefix = parse_path_prefix(path)?;
 
         let mut base = format!("{scheme}://{host}");
         if let Some(port) = port {
             write!(base, ":{port}").expect("writing to a String cannot fail");
         }
-        if !path.is_empty() {
+        if !path_prefix.is_empty() {
             base.push('/');
-            base.push_str(path);
+            base.push_str(&path_prefix);
         }
         Ok(Self { base, host: host.to_owned(), encrypted: scheme == "https", socket: None })
     }
 }
 
+/// Returns the path under which the node is served, without slashes around it.
+fn parse_path_prefix(path: &str) -> Result<String, AddressError> {
+    // The URL of the API is often given for that of the node.
+    let absolute = format!("/{}", path.trim_matches('/'));
+    let prefix = absolute.strip_suffix("/api/v1").unwrap_or(&absolute).trim_matches('/');
+
+    let is_allowed = |byte: u8| byte.is_ascii_graphic() && !b"\"<>\\^`{|}".contains(&byte);
+    if !prefix.bytes().all(is_allowed) {
+        return Err(invalid_address("the path contains characters that are not allowed in a URL"));
+    }
+    Ok(prefix.to_owned())
+}
+
 fn split_port(authority: &str) -> Result<(&str, Option<u16>), AddressError> {
     // An IPv6 address is in brackets, and has colons of its own.
-    let after_host = if authority.starts_with('[') {
-        authority.find(']').map_or(authority.len(), |end| end + 1)
+    let host_end = if authority.starts_with('[') {
+        authority.find(']').map(|bracket| bracket + 1)
     } else {
-        authority.find(':').unwrap_or(authority.len())
+        authority.find(':')
     };
-    let (host, port) = authority.split_at(after_host);
-    let Some(port) = port.strip_prefix(':') else {
-        return if port.is_empty() {
-            Ok((host, None))
-        } else {
-            Err(refuse(format!("{authority} is not a host and a port")))
-        };
+    let (host, after_host) = authority.split_at(host_end.unwrap_or(authority.len()));
+    if after_host.is_empty() {
+        return Ok((host, None));
+    }
+
+    let Some(port) = after_host.strip_prefix(':') else {
+        return Err(invalid_address(format!("{authority} is not a host and a port")));
     };
+    let has_only_digits = port.bytes().all(|byte| byte.is_ascii_digit());
     match port.parse::<u16>() {
-        Ok(number) if number > 0 && port.bytes().all(|byte| byte.is_ascii_digit()) => {
-            Ok((host, Some(number)))
-        }
-        _ => Err(refuse(format!("`{port}` is not a port: a port is a number from 1 to 65535"))),
+        Ok(number) if number > 0 && has_only_digits => Ok((host, Some(number))),
+        _ => Err(invalid_address(format!(
+            "`{port}` is not a port: a port is a number from 1 to 65535"
+        ))),
     }
 }
 
 fn check_host(host: &str) -> Result<(), AddressError> {
+    const DNS_NAME_BYTES_MAX: usize = 253;
+
     if host.is_empty() {
-        return Err(refuse("the URL has no host"));
+        return Err(invalid_address("the URL has no host"));
     }
-    if let Some(inner) = host.strip_prefix('[') {
-        return match inner.strip_suffix(']').map(str::parse::<Ipv6Addr>) {
-            Some(Ok(_)) => Ok(()),
-            _ => Err(refuse(format!("{host} is not an IPv6 address"))),
+    if let Some(after_bracket) = host.strip_prefix('[') {
+        return match after_bracket.strip_suffix(']') {
+            Some(address) if address.parse::<Ipv6Addr>().is_ok() => Ok(()),
+            _ => Err(invalid_address(format!("{host} is not an IPv6 address"))),
         };
     }
     if !host.is_ascii() {
-        return Err(refuse(format!("{host} is not ASCII: write the host in its xn-- form")));
+        return Err(invalid_address(format!(
+            "{host} is not ASCII: write the host in its xn-- form"
+        )));
     }
 
-    let is_valid_label = |label: &str| {
-        (1..=63).contains(&label.len())
-            && label.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
-            && !label.starts_with('-')
-            && !label.ends_with('-')
-    };
-    let labels = host.strip_suffix('.').unwrap_or(host);
-    let all_digits = |label: &str| label.bytes().all(|byte| byte.is_ascii_digit());
-    if host.len() > 253 || !labels.split('.').all(is_valid_label) {
-        return Err(refuse(format!("`{host}` is not a host name")));
+    let name = host.strip_suffix('.').unwrap_or(host);
+    if host.len() > DNS_NAME_BYTES_MAX || !name.split('.').all(is_dns_label) {
+        return Err(invalid_address(format!("`{host}` is not a host name")));
     }
+
     // A name whose last label is a number is read as an IPv4 address.
-    if labels.rsplit('.').next().is_some_and(all_digits) && labels.parse::<IpAddr>().is_err() {
-        return Err(refuse(format!("`{host}` is not an IPv4 address")));
+    let is_number = |label: &str| label.bytes().all(|byte| byte.is_ascii_digit());
+    let ends_in_number = name.rsplit('.').next().is_some_and(is_number);
+    if ends_in_number && name.parse::<IpAddr>().is_err() {
+        return Err(invalid_address(format!("`{host}` is not an IPv4 address")));
     }
     Ok(())
+}
+
+fn is_dns_label(label: &str) -> bool {
+    (1..=63).contains(&label.len())
+        && label.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"-_".contains(&byte))
+        && !label.starts_with('-')
+        && !label.ends_with('-')
 }
 
 #[cfg(test)]

@@ -83,7 +83,7 @@ impl Client {
         let url = self.api_url(&["datasets", id, "record"], &[]);
         let mut response = self.get_as(&url, "application/cose")?;
         let body = response.body_mut().with_config().limit(RECORD_BYTES_MAX);
-        body.read_to_vec().map_err(|error| self.broken_off(&error))
+        body.read_to_vec().map_err(|error| self.interruption_error(&error))
     }
 
     /// `GET /dataset/{id}.ttl`, or another extension: downloads one dataset as RDF.
@@ -126,8 +126,8 @@ impl Client {
     fn download_document(&self, url: &str, token: Option<&Token>) -> Result<Rdf, ClientError> {
         let mut response = self.download(Request::get(url), token)?;
         if media_type(&response) == "text/html" {
-            return Err(self.refusal(&mut response, token));
+            return Err(self.error_from_response(&mut response, token));
         }
-        Ok(Rdf { bytes: response.body().content_length(), body: self.reader(response) })
+        Ok(Rdf { bytes: response.body().content_length(), body: self.body_reader(response) })
     }
 }

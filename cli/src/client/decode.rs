@@ -44,23 +44,28 @@ pub struct UnknownValue {
 
 /// Decodes `json`, and also returns the unknown enum values that were replaced by placeholders.
 pub(super) fn decode<T: DeserializeOwned>(json: &str) -> Result<(T, Vec<UnknownValue>), Error> {
-    let mut error = match serde_json::from_str(json) {
+    let mut last_error = match serde_json::from_str(json) {
         Ok(value) => return Ok((value, Vec::new())),
-        Err(error) if Mismatch::from_error(&error).is_none() => return Err(error),
         Err(error) => error,
     };
-    let mut document: Value = serde_json::from_str(json)?;
-    let mut unknown = Vec::new();
-    for _ in 0..=REPAIRS_MAX {
-        error = match T::deserialize(&document) {
-            Ok(value) => return Ok((value, unknown)),
-            Err(error) => error,
-        };
-        let Some(mismatch) = Mismatch::from_error(&error) else { break };
-        let Some(path) = mismatch.locate::<T>(&document) else { break };
-        mismatch.repair(&mut document, &path, &mut unknown);
+    let is_repairable = Mismatch::from_error(&last_error).is_some();
+    if !is_repairable {
+        return Err(last_error);
     }
-    Err(error)
+
+    // serde stops at the first unknown field or variant, so each attempt repairs one.
+    let mut document: Value = serde_json::from_str(json)?;
+    let mut unknown_values = Vec::new();
+    for _ in 0..=REPAIRS_MAX {
+        match T::deserialize(&document) {
+            Ok(value) => return Ok((value, unknown_values)),
+            Err(error) => last_error = error,
+        }
+        let Some(mismatch) = Mismatch::from_error(&last_error) else { break };
+        let Some(path) = mismatch.locate::<T>(&document) else { break };
+        mismatch.repair(&mut document, &path, &mut unknown_values);
+    }
+    Err(last_error)
 }
 
 /// One step from a JSON value to a value inside it.
@@ -74,7 +79,7 @@ enum Step {
 /// An enum value or field name that serde rejected.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Mismatch {
-    is_field: bool,
+    is_field_name: bool,
     found: String,
     expected: Vec<String>,
 }
@@ -82,30 +87,37 @@ struct Mismatch {
 impl Mismatch {
     /// Parses serde's message, which is the only form in which it gives these details.
     fn from_error(error: &Error) -> Option<Self> {
+        // The message has the form "unknown variant `found`, expected one of `a`, `b`".
         let message = error.to_string();
-        let (is_field, rest) = match message.strip_prefix("unknown field `") {
-            Some(rest) => (true, rest),
+        let (is_field_name, details) = match message.strip_prefix("unknown field `") {
+            Some(details) => (true, details),
             None => (false, message.strip_prefix("unknown variant `")?),
         };
-        let (found, expected) = rest.rsplit_once("`, expected ")?;
-        let expected = expected.split('`').skip(1).step_by(2).map(str::to_owned).collect();
-        Some(Self { is_field, found: found.to_owned(), expected })
+        let (found, expected_list) = details.rsplit_once("`, expected ")?;
+        let names_in_backticks = expected_list.split('`').skip(1).step_by(2);
+        let expected = names_in_backticks.map(str::to_owned).collect();
+        Some(Self { is_field_name, found: found.to_owned(), expected })
     }
 
     /// Returns the path of the rejected value, or of the object with the rejected field.
     ///
     /// serde gives no position inside flattened structs, and the same text may also be a title.
-    /// So each candidate is marked in turn: at the right one, the error repeats the mark.
     fn locate<T: DeserializeOwned>(&self, document: &Value) -> Option<Vec<Step>> {
         let mut candidates = BTreeSet::new();
         self.find_candidates(document, &mut Vec::new(), &mut candidates);
+
+        // Each candidate is marked in turn: at the right one, the error repeats the mark.
         let marked = Self { found: format!("{}\0", self.found), ..self.clone() };
-        candidates.into_iter().take(REPAIRS_MAX).find(|path| {
+        for path in candidates.into_iter().take(REPAIRS_MAX) {
             let mut probe = document.clone();
-            visit(&mut probe, path, "", &mut |value, _| self.mark(value, &marked.found));
-            let error = T::deserialize(&probe).err();
-            error.and_then(|error| Self::from_error(&error)).as_ref() == Some(&marked)
-        })
+            visit(&mut probe, &path, "", &mut |value, _| self.mark(value, &marked.found));
+            if let Err(error) = T::deserialize(&probe)
+                && Self::from_error(&error).as_ref() == Some(&marked)
+            {
+                return Some(path);
+            }
+        }
+        None
     }
 
     /// Collects the paths at which the unknown name occurs. All elements of an array share one
@@ -120,48 +132,69 @@ impl Mismatch {
             candidates.insert(path.clone());
         }
 
-        let members = value.as_object().into_iter().flatten();
-        let fields = members.map(|(name, inner)| (Step::Field(name.clone()), inner));
-        let elements = value.as_array().into_iter().flatten().map(|inner| (Step::Elements, inner));
-        for (step, inner) in fields.chain(elements) {
+        let mut descend = |step: Step, child: &Value| {
             path.push(step);
-            self.find_candidates(inner, path, candidates);
+            self.find_candidates(child, path, candidates);
             path.pop();
+        };
+        match value {
+            Value::Object(fields) => {
+                for (name, child) in fields {
+                    descend(Step::Field(name.clone()), child);
+                }
+            }
+            Value::Array(elements) => {
+                for child in elements {
+                    descend(Step::Elements, child);
+                }
+            }
+            _ => {}
         }
     }
 
     fn occurs_in(&self, value: &Value) -> bool {
-        if self.is_field { value.get(&self.found).is_some() } else { *value == *self.found }
+        if self.is_field_name { value.get(&self.found).is_some() } else { *value == *self.found }
     }
 
     /// Replaces the unknown name with `mark`, whether it is the value itself or the name of a
     /// field.
-    fn mark(&self, value: &mut Value, mark: &str) {
+    fn mark(&self, value: &mut Value, marker: &str) {
         if !self.occurs_in(value) {
             return;
         }
-        let Value::Object(fields) = value else {
-            *value = mark.into();
-            return;
-        };
-        let rename = |name: String| if name == self.found { mark.to_owned() } else { name };
-        let renamed = std::mem::take(fields).into_iter().map(|(name, inner)| (rename(name), inner));
-        *fields = renamed.collect();
+        if let Value::Object(fields) = value {
+            // The object is rebuilt, so that the renamed field keeps its position.
+            for (name, child) in std::mem::take(fields) {
+                let name = if name == self.found { marker.to_owned() } else { name };
+                fields.insert(name, child);
+            }
+        } else {
+            *value = marker.into();
+        }
     }
 
     /// Adapts everything at `path`, so that a long list needs only one more pass.
-    fn repair(&self, document: &mut Value, path: &[Step], unknown: &mut Vec<UnknownValue>) {
-        let is_known = |name: &str| self.expected.iter().any(|known| known == name);
-        let placeholder = PLACEHOLDERS.into_iter().find(|name| is_known(name));
-        let placeholder = placeholder.or(self.expected.first().map(String::as_str));
+    fn repair(&self, document: &mut Value, path: &[Step], unknown_values: &mut Vec<UnknownValue>) {
+        let placeholder = self.placeholder();
         visit(document, path, "", &mut |value, pointer| match value {
-            Value::Object(fields) if self.is_field => fields.retain(|name, _| is_known(name)),
-            Value::String(text) if !self.is_field && !is_known(text) => {
-                let value = std::mem::replace(text, placeholder.unwrap_or_default().to_owned());
-                unknown.push(UnknownValue { pointer: pointer.to_owned(), value });
+            Value::Object(fields) if self.is_field_name => {
+                fields.retain(|name, _| self.is_expected(name));
+            }
+            Value::String(variant) if !self.is_field_name && !self.is_expected(variant) => {
+                let original = std::mem::replace(variant, placeholder.to_owned());
+                unknown_values.push(UnknownValue { pointer: pointer.to_owned(), value: original });
             }
             _ => {}
         });
+    }
+
+    fn is_expected(&self, name: &str) -> bool {
+        self.expected.iter().any(|expected| expected == name)
+    }
+
+    fn placeholder(&self) -> &str {
+        let cautious_choice = PLACEHOLDERS.into_iter().find(|name| self.is_expected(name));
+        cautious_choice.or(self.expected.first().map(String::as_str)).unwrap_or_default()
     }
 }
 
@@ -174,15 +207,17 @@ fn visit(
 ) {
     match path.split_first() {
         None => action(value, pointer),
-        Some((Step::Field(name), rest)) => {
-            if let Some(inner) = value.get_mut(name) {
-                let name = name.replace('~', "~0").replace('/', "~1");
-                visit(inner, rest, &format!("{pointer}/{name}"), action);
+        Some((Step::Field(name), remaining_path)) => {
+            if let Some(child) = value.get_mut(name) {
+                // A JSON pointer escapes these two characters (RFC 6901).
+                let escaped_name = name.replace('~', "~0").replace('/', "~1");
+                visit(child, remaining_path, &format!("{pointer}/{escaped_name}"), action);
             }
         }
-        Some((Step::Elements, rest)) => {
-            for (index, inner) in value.as_array_mut().into_iter().flatten().enumerate() {
-                visit(inner, rest, &format!("{pointer}/{index}"), action);
+        Some((Step::Elements, remaining_path)) => {
+            let Some(elements) = value.as_array_mut() else { return };
+            for (index, child) in elements.iter_mut().enumerate() {
+                visit(child, remaining_path, &format!("{pointer}/{index}"), action);
             }
         }
     }

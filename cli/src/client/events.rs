@@ -7,7 +7,7 @@ use std::io::{BufRead as _, BufReader, Read};
 use dela_protocol::api::{Event, EventList};
 
 use super::decode::{UnknownValue, decode};
-use super::{ApiResult, Client, ClientError, present};
+use super::{ApiResult, Client, ClientError, build_query};
 
 /// The maximum length of a line in the stream. An event is about 500 bytes, and its title is
 /// limited by the maximum record size of 512 KiB.
@@ -46,32 +46,48 @@ impl Events {
     }
 
     /// Returns the next line without its line ending, or `None` at the end of the stream.
-    fn line(&mut self) -> std::io::Result<Option<String>> {
+    fn read_line(&mut self) -> std::io::Result<Option<String>> {
         let mut line = Vec::new();
-        let read = (&mut self.lines).take(LINE_BYTES_MAX).read_until(b'\n', &mut line)?;
-        if line.pop_if(|end| *end == b'\n').is_none() {
-            // A truncated line is discarded.
-            return if u64::try_from(read).unwrap_or(u64::MAX) < LINE_BYTES_MAX {
-                Ok(None)
-            } else {
-                Err(std::io::Error::other("a line of the stream is longer than 1 MiB"))
-            };
+        let bytes_read = (&mut self.lines).take(LINE_BYTES_MAX).read_until(b'\n', &mut line)?;
+
+        let is_complete = line.pop_if(|last| *last == b'\n').is_some();
+        if is_complete {
+            line.pop_if(|last| *last == b'\r');
+            return Ok(Some(String::from_utf8_lossy(&line).into_owned()));
         }
-        line.pop_if(|end| *end == b'\r');
-        Ok(Some(String::from_utf8_lossy(&line).into_owned()))
+        if bytes_read as u64 >= LINE_BYTES_MAX {
+            return Err(std::io::Error::other("a line of the stream is longer than 1 MiB"));
+        }
+        // The stream has ended, and a truncated line is discarded.
+        Ok(None)
     }
 
     /// Returns the next event, even of an unknown kind, with its unknown enum values.
     pub(crate) fn next_of_any_kind(
         &mut self,
     ) -> Option<std::io::Result<(ServerEvent, Vec<UnknownValue>)>> {
-        let mut data = String::new();
         loop {
-            let line = match self.line() {
-                Ok(Some(line)) => line,
+            let json = match self.read_message() {
+                Ok(Some(json)) => json,
                 Ok(None) => return None,
                 Err(error) => return Some(Err(error)),
             };
+            // Messages other than events are skipped, because a later version may send them.
+            if let Ok((event, unknown_values)) = decode::<Event>(&json) {
+                self.last = Some(event.number);
+                return Some(Ok((ServerEvent { event, json }, unknown_values)));
+            }
+        }
+    }
+
+    /// Returns the data of the next message, or `None` at the end of the stream.
+    fn read_message(&mut self) -> std::io::Result<Option<String>> {
+        // A server-sent message has lines of the form `field: value`, and ends with a blank line.
+        let mut data = String::new();
+        while let Some(line) = self.read_line()? {
+            if line.is_empty() && !data.is_empty() {
+                return Ok(Some(data));
+            }
 
             let (field, value) = line.split_once(':').unwrap_or((&line, ""));
             let value = value.strip_prefix(' ').unwrap_or(value);
@@ -83,18 +99,10 @@ impl Events {
                     }
                     data.push_str(value);
                 }
-                // A blank line ends a message. Messages other than events are skipped, because a
-                // later version may send them.
-                "" if line.is_empty() && !data.is_empty() => {
-                    if let Ok((event, unknown)) = decode::<Event>(&data) {
-                        self.last = Some(event.number);
-                        return Some(Ok((ServerEvent { event, json: data }, unknown)));
-                    }
-                    data.clear();
-                }
                 _ => {}
             }
         }
+        Ok(None)
     }
 }
 
@@ -103,9 +111,13 @@ impl Iterator for Events {
 
     fn next(&mut self) -> Option<Self::Item> {
         loop {
-            match self.next_of_any_kind()? {
-                Ok((_, unknown)) if unknown.iter().any(|value| value.pointer == "/event") => {}
-                next => return Some(next.map(|(event, _)| event)),
+            let (event, unknown_values) = match self.next_of_any_kind()? {
+                Ok(decoded) => decoded,
+                Err(error) => return Some(Err(error)),
+            };
+            let is_unknown_kind = unknown_values.iter().any(|value| value.pointer == "/event");
+            if !is_unknown_kind {
+                return Some(Ok(event));
             }
         }
     }
@@ -114,13 +126,13 @@ impl Iterator for Events {
 impl Client {
     /// `GET /api/v1/events/latest`: returns the most recent events.
     pub fn latest_events(&self, agency: Option<&str>) -> ApiResult<EventList> {
-        self.get(&["events", "latest"], &present(&[("agency", agency)]))
+        self.get(&["events", "latest"], &build_query(&[("agency", agency)]))
     }
 
     /// `GET /api/v1/events`: streams events from now on, or from after an event number.
     pub fn events(&self, after: Option<u64>) -> Result<Events, ClientError> {
         let after = after.map(|after| after.to_string());
-        let url = self.api_url(&["events"], &present(&[("after", after.as_deref())]));
+        let url = self.api_url(&["events"], &build_query(&[("after", after.as_deref())]));
         let response = self.get_as(&url, "text/event-stream")?;
         let start = response.headers().get("x-last-event-id");
         let last = start.and_then(|number| number.to_str().ok()?.parse().ok());

@@ -11,7 +11,7 @@ use dela_protocol::api::{
 use serde_json::value::{RawValue, to_raw_value};
 use ureq::http::Method;
 
-use super::{ApiResult, Client, flag};
+use super::{ApiResult, Client, flag_parameter};
 
 impl Client {
     /// `GET /api/v1/federation/council`: returns the charter, the members and the motions.
@@ -27,7 +27,7 @@ impl Client {
     /// `GET /api/v1/federation/card`: returns the agency's card, either for applying to a
     /// federation or for founding one.
     pub fn card(&self, to_found: bool) -> ApiResult<CardText> {
-        self.get(&["federation", "card"], flag("to_found", to_found).as_slice())
+        self.get(&["federation", "card"], flag_parameter("to_found", to_found).as_slice())
     }
 
     /// `POST /api/v1/federation/domains`: verifies that an agency controls its domain.
@@ -46,8 +46,10 @@ impl Client {
     pub fn set_policy(&self, policy: &NodePolicy) -> ApiResult<NodePolicy> {
         let path = ["federation", "policy"];
         let NodePolicy { blocked, allowed } = policy;
-        let mut fields = self.get::<BTreeMap<String, Box<RawValue>>>(&path, &[])?.value;
         let to_json = |ids| to_raw_value(ids).expect("agency ids are strings in JSON");
+
+        // The current policy is edited as raw JSON, to keep the fields of a later node.
+        let mut fields = self.get::<BTreeMap<String, Box<RawValue>>>(&path, &[])?.value;
         fields.insert("blocked".to_owned(), to_json(blocked));
         match allowed {
             Some(allowed) => fields.insert("allowed".to_owned(), to_json(allowed)),
@@ -124,19 +126,23 @@ impl Client {
         self.call_with(
             Method::POST,
             &["federation", "admissions"],
-            flag("dry_run", dry_run).as_slice(),
+            flag_parameter("dry_run", dry_run).as_slice(),
             new,
         )
     }
 
     /// `POST /api/v1/handover/STEP`: carries out one step of a handover.
-    pub(crate) fn handover(
+    pub(crate) fn handover(&self, step: &str, new: &NewHandover) -> ApiResult<HandoverReport> {
+        self.call_with(Method::POST, &["handover", step], &[], new)
+    }
+
+    /// `POST /api/v1/handover/STEP?dry_run`: previews one step of a handover.
+    pub(crate) fn preview_handover(
         &self,
         step: &str,
         new: &NewHandover,
-        dry_run: bool,
     ) -> ApiResult<HandoverReport> {
-        self.call_with(Method::POST, &["handover", step], flag("dry_run", dry_run).as_slice(), new)
+        self.call_with(Method::POST, &["handover", step], &[("dry_run", "true")], new)
     }
 
     /// `GET /api/v1/federation/expected`: returns the seat's list of expected members.

@@ -6,7 +6,7 @@ use dela_protocol::api::EditionReport;
 use dela_protocol::id::FileId;
 use ureq::http::{Request, StatusCode, header};
 
-use super::{ApiResult, Client, ClientError, ResponseReader, Upload, flag};
+use super::{ApiResult, Client, ClientError, ResponseReader, Upload, flag_parameter};
 
 impl Client {
     /// `POST /api/v1/datasets/{id}/files`: shares a file as part of a dataset.
@@ -19,9 +19,9 @@ impl Client {
         upload: Upload<'a>,
     ) -> ApiResult<EditionReport> {
         let mut query = vec![("name", name)];
-        query.extend(flag("anyway", anyway));
+        query.extend(flag_parameter("anyway", anyway));
         query.extend(language.map(|language| ("language", language)));
-        self.post(&["datasets", dataset, "files"], query, upload, true)
+        self.post(&["datasets", dataset, "files"], query, upload)
     }
 
     /// `GET /dataset/{id}/file/{name}`: downloads the newest edition of a file.
@@ -45,16 +45,16 @@ impl Client {
         }
 
         let mut response = self.send(request, (), None)?;
-        let skipped = match response.status() {
-            // A proxy may ignore the range.
+        let bytes_to_skip = match response.status() {
+            // A proxy may ignore the range, and send the file from its start.
             StatusCode::OK => offset,
             StatusCode::PARTIAL_CONTENT if offset > 0 => 0,
-            _ => return Err(self.refusal(&mut response, None)),
+            _ => return Err(self.error_from_response(&mut response, None)),
         };
 
         let mut body = response.into_body().into_reader();
-        io::copy(&mut body.by_ref().take(skipped), &mut io::sink())
-            .map_err(|error| self.broken_off(&error.into()))?;
+        io::copy(&mut body.by_ref().take(bytes_to_skip), &mut io::sink())
+            .map_err(|error| self.interruption_error(&error.into()))?;
         Ok(Box::new(ResponseReader { body, node: self.node.to_string() }))
     }
 

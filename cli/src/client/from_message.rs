@@ -67,7 +67,7 @@ mod tests {
     use dela_outbound::ConnectError;
 
     use super::*;
-    use crate::client::plain;
+    use crate::client::describe_network_error;
 
     #[test]
     fn a_failed_connection_keeps_its_cause() {
@@ -78,7 +78,7 @@ mod tests {
             (ConnectError::ProxyGateway(502), Some(Cause::Proxy)),
             (ConnectError::Unresolved, None),
         ] {
-            let reason = plain(&failure.into());
+            let reason = describe_network_error(&failure.into());
             let error = ClientError::Unreachable { node: String::new(), reason };
             assert_eq!(cause(&error), expected, "{error}");
         }

@@ -20,12 +20,13 @@ impl GapLog {
     /// Returns a warning if the last response may be incomplete.
     pub(crate) fn take_warning(&self) -> Option<String> {
         let header = self.0.lock().unwrap_or_else(PoisonError::into_inner).take()?;
-        let gaps = header.split(", ").map(|gap| match gap.split_once('=') {
+        // The header is a list of `AGENCY=REASON`, in which `*` stands for unnamed agencies.
+        let describe_gap = |gap: &str| match gap.split_once('=') {
             Some(("*", reason)) => format!("some agencies ({reason})"),
             Some((agency, reason)) => format!("{agency:.ID_DIGITS$} ({reason})"),
             None => gap.to_owned(),
-        });
-        let gaps = gaps.collect::<Vec<_>>().join(", ");
+        };
+        let gaps = header.split(", ").map(describe_gap).collect::<Vec<_>>().join(", ");
         Some(format!("the result may be incomplete, because the node lacks records from {gaps}"))
     }
 }

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use ureq::http::Method;
 
 use super::schemas::FilePreview;
-use super::{ApiResult, Client, ClientError, flag};
+use super::{ApiResult, Client, ClientError, flag_parameter};
 
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct WaitingEditions {
@@ -112,7 +112,7 @@ impl Client {
     ) -> ApiResult<EditionReport> {
         let edition = edition.to_string();
         let mut query = vec![("name", name), ("edition", edition.as_str())];
-        query.extend(flag("anyway", anyway));
+        query.extend(flag_parameter("anyway", anyway));
         self.call(Method::POST, &["datasets", dataset, "files", "current"], &query)
     }
 

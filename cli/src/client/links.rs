@@ -3,12 +3,12 @@
 use dela_protocol::api::{LinkList, LinksChange};
 use ureq::http::Method;
 
-use super::{ApiResult, Client, flag};
+use super::{ApiResult, Client, flag_parameter};
 
 impl Client {
     /// `GET /api/v1/links`: lists all links, or only the broken ones.
     pub fn links(&self, gone: bool) -> ApiResult<LinkList> {
-        self.call(Method::GET, &["links"], flag("gone", gone).as_slice())
+        self.call(Method::GET, &["links"], flag_parameter("gone", gone).as_slice())
     }
 
     /// `PUT /api/v1/links`: turns link checking on or off.

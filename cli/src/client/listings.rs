@@ -7,7 +7,7 @@ use dela_protocol::api::{
 };
 use ureq::http::Method;
 
-use super::{ApiResult, Client, flag};
+use super::{ApiResult, Client, flag_parameter};
 
 impl Client {
     /// `POST /api/v1/source-previews`: tells whose datasets a catalogue has.
@@ -36,13 +36,20 @@ impl Client {
 
     /// Like [`Self::remove_source`], and can also withdraw the agency's own entries.
     pub(crate) fn remove_source_with(&self, id: &str, withdraw: bool) -> ApiResult<Source> {
-        self.call(Method::DELETE, &["sources", id], flag("withdraw", withdraw).as_slice())
+        self.call(Method::DELETE, &["sources", id], flag_parameter("withdraw", withdraw).as_slice())
     }
 
-    /// Like [`Self::links`], for either the listed datasets or the agency's own.
-    pub(crate) fn links_of(&self, is_listed: bool, only_gone: bool) -> ApiResult<LinkList> {
-        let mut query = vec![("listed", if is_listed { "true" } else { "false" })];
-        query.extend(flag("gone", only_gone));
+    /// Like [`Self::links`], for the datasets that the agency lists for others.
+    pub(crate) fn links_of_listed_datasets(&self, only_broken: bool) -> ApiResult<LinkList> {
+        let mut query = vec![("listed", "true")];
+        query.extend(flag_parameter("gone", only_broken));
+        self.call(Method::GET, &["links"], &query)
+    }
+
+    /// Like [`Self::links`], for the agency's own datasets.
+    pub(crate) fn links_of_own_datasets(&self, only_broken: bool) -> ApiResult<LinkList> {
+        let mut query = vec![("listed", "false")];
+        query.extend(flag_parameter("gone", only_broken));
         self.call(Method::GET, &["links"], &query)
     }
 

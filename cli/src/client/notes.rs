@@ -3,7 +3,7 @@
 use dela_protocol::api::{NewNote, NoteList, NoteReport, NoteView};
 use ureq::http::Method;
 
-use super::{ApiResult, Client, flag};
+use super::{ApiResult, Client, flag_parameter};
 
 impl Client {
     /// `GET /api/v1/notes`: lists the notes that match the query parameters.
@@ -18,6 +18,11 @@ impl Client {
 
     /// `POST /api/v1/notes`: publishes a note, or previews it in a dry run.
     pub fn write_note(&self, note: &NewNote, dry_run: bool) -> ApiResult<NoteReport> {
-        self.call_with(Method::POST, &["notes"], flag("dry_run", dry_run).as_slice(), note)
+        self.call_with(
+            Method::POST,
+            &["notes"],
+            flag_parameter("dry_run", dry_run).as_slice(),
+            note,
+        )
     }
 }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use ureq::http::Method;
 
-use super::{ApiResult, Client, flag};
+use super::{ApiResult, Client, flag_parameter};
 
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct SuggestionList {
@@ -36,7 +36,7 @@ impl Client {
     /// `GET /api/v1/suggestions`: lists the suggestions.
     pub(crate) fn suggestions(&self, all: bool, language: &str) -> ApiResult<SuggestionList> {
         let mut query = vec![("language", language)];
-        query.extend(flag("all", all));
+        query.extend(flag_parameter("all", all));
         self.call(Method::GET, &["suggestions"], &query)
     }
 

@@ -5,7 +5,7 @@ use std::io::Read;
 use dela_protocol::api::{CheckReport, DatasetPatch, ImportReport, NewDataset, PublishReport};
 use ureq::http::Method;
 
-use super::{ApiResult, Client, Upload, flag, present};
+use super::{ApiResult, Client, Upload, build_query, flag_parameter};
 use crate::format::Profile;
 
 /// The options for validating a catalogue.
@@ -41,8 +41,8 @@ pub struct ImportOptions {
 
 impl ImportOptions {
     pub(super) fn parameters(self) -> Vec<(&'static str, &'static str)> {
-        let mut query = Vec::from_iter(flag("dry_run", self.dry_run));
-        query.extend(flag("allow_shrink", self.allow_shrink));
+        let mut query = Vec::from_iter(flag_parameter("dry_run", self.dry_run));
+        query.extend(flag_parameter("allow_shrink", self.allow_shrink));
         query.extend(PublishOptions { strict: self.strict, language: self.language }.parameters());
         query
     }
@@ -82,7 +82,7 @@ pub struct PublishOptions {
 
 impl PublishOptions {
     fn parameters(self) -> Vec<(&'static str, &'static str)> {
-        present(&[("strict", self.strict.then_some("true")), ("language", self.language)])
+        build_query(&[("strict", self.strict.then_some("true")), ("language", self.language)])
     }
 }
 
@@ -101,12 +101,12 @@ impl Client {
     ) -> ApiResult<ImportReport> {
         let mut query = options.parameters();
         query.extend(withdrawing.parameter());
-        self.post(&["imports"], query, upload, true)
+        self.post(&["imports"], query, upload)
     }
 
     /// `POST /api/v1/check`: validates a file and returns the findings.
     pub fn check(&self, upload: Upload<'_>, options: CheckOptions) -> ApiResult<CheckReport> {
-        self.post(&["check"], options.query(), upload, false)
+        self.post_upload(&["check"], options.query(), upload, None)
     }
 
     /// `POST /api/v1/datasets`: publishes one dataset.
@@ -132,7 +132,7 @@ impl Client {
         let body: &mut dyn Read = &mut json.as_slice();
         query.extend(options.parameters());
         let upload = Upload { body, bytes, media_type, format: None, base: None };
-        self.post(&["datasets"], query, upload, true)
+        self.post(&["datasets"], query, upload)
     }
 
     /// `POST /api/v1/datasets`: publishes one dataset, described in RDF.
@@ -151,7 +151,7 @@ impl Client {
         options: PublishOptions,
         query: Vec<(&'static str, &'static str)>,
     ) -> ApiResult<PublishReport> {
-        self.post(&["datasets"], [query, options.parameters()].concat(), upload, true)
+        self.post(&["datasets"], [query, options.parameters()].concat(), upload)
     }
 
     /// `PATCH /api/v1/datasets/{id}`: changes some fields of a dataset.
@@ -163,7 +163,7 @@ impl Client {
         dry_run: bool,
     ) -> ApiResult<PublishReport> {
         let mut query = options.parameters();
-        query.extend(flag("dry_run", dry_run));
+        query.extend(flag_parameter("dry_run", dry_run));
         self.call_with(Method::PATCH, &["datasets", id], &query, patch)
     }
 
@@ -174,6 +174,6 @@ impl Client {
 
     /// `POST /api/v1/withdrawals`: withdraws all entries except those that a source manages.
     pub fn withdraw_all(&self, dry_run: bool) -> ApiResult<ImportReport> {
-        self.call(Method::POST, &["withdrawals"], flag("dry_run", dry_run).as_slice())
+        self.call(Method::POST, &["withdrawals"], flag_parameter("dry_run", dry_run).as_slice())
     }
 }

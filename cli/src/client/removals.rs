@@ -4,7 +4,7 @@ use dela_protocol::api::{PausedLinkList, RemovalReport};
 use dela_protocol::id::FileId;
 use ureq::http::{Method, Request, StatusCode};
 
-use super::{ApiResult, Client, ClientError, flag, present};
+use super::{ApiResult, Client, ClientError, build_query, flag_parameter};
 
 impl Client {
     /// `DELETE /api/v1/datasets/{id}/files`: removes a file or one edition. Nodes of release 0.2.0
@@ -20,8 +20,8 @@ impl Client {
         let mut query = vec![("name", name)];
         let edition = edition.map(|hash| hash.to_string());
         query.extend(edition.as_deref().map(|hash| ("edition", hash)));
-        query.extend(flag("personal_data", is_personal_data));
-        query.extend(flag("trash", to_trash));
+        query.extend(flag_parameter("personal_data", is_personal_data));
+        query.extend(flag_parameter("trash", to_trash));
 
         let url = self.api_url(&["datasets", dataset, "files"], &query);
         let token = self.token.find(self)?;
@@ -30,7 +30,7 @@ impl Client {
         if response.status() == StatusCode::NO_CONTENT {
             return Ok(RemovalReport::default());
         }
-        Ok(self.read(response, Some(&token))?.value)
+        Ok(self.read_json(response, Some(&token))?.value)
     }
 
     /// `GET /api/v1/links/paused`: lists the paused links.
@@ -47,7 +47,7 @@ impl Client {
         self.call(
             Method::POST,
             &["datasets", dataset, "links", "resume"],
-            &present(&[("name", name)]),
+            &build_query(&[("name", name)]),
         )
     }
 }

@@ -18,9 +18,10 @@ pub(crate) fn in_short_form<T>(
     query: &[(&str, &str)],
     request: impl Fn(&[(&str, &str)]) -> Result<T, ClientError>,
 ) -> Result<T, ClientError> {
-    match request(&[query, &[(SHORT, "true")]].concat()) {
+    let query_for_short_form = [query, &[(SHORT, "true")]].concat();
+    match request(&query_for_short_form) {
         Err(error) if from_message::older_node_lacks_parameter(&error, SHORT) => request(query),
-        answer => answer,
+        result => result,
     }
 }
 
@@ -145,6 +146,7 @@ impl Client {
         let query = [question, &[("_format", format)]].concat();
         let mut request = Request::get(self.api_url(&table.segments(), &query));
         if matches!(format, "parquet" | "xlsx") {
+            // The node writes the whole file before it responds, which needs a longer timeout.
             request = request.extension(PreparedFirst);
         }
         let response = self.download(request, None)?;
@@ -156,7 +158,7 @@ impl Client {
         let version = header_text(headers, "x-table-version").map(str::to_owned);
         let is_partial = header_text(headers, "x-table-partial") == Some("true");
         let bytes = response.body().content_length();
-        let stream = RowStream { body: self.reader(response), total, next };
+        let stream = RowStream { body: self.body_reader(response), total, next };
         Ok(RowDownload { stream, has_warnings, version, is_partial, bytes })
     }
 }

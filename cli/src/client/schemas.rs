@@ -45,7 +45,7 @@ impl<'a> UploadedFile<'a> {
             query.push(("upload", self.upload));
         }
         query.extend(self.schema.map(|schema| ("schema", schema)));
-        query.extend(self.replaces.map(|former| ("replaces", former)));
+        query.extend(self.replaces.map(|replaced| ("replaces", replaced)));
         query.extend(self.conforms_to.iter().map(|name| ("conforms_to", name.as_str())));
         query.extend(self.part_of.map(|table| ("part_of", table)));
         query.extend(self.period.map(|period| ("period", period)));
@@ -145,7 +145,7 @@ impl Client {
             format: None,
             base: None,
         };
-        self.post(&["datasets", dataset, "files"], file.query(), upload, true)
+        self.post(&["datasets", dataset, "files"], file.query(), upload)
     }
 
     /// `POST /api/v1/datasets?upload=`: publishes a dataset with an uploaded file.
@@ -161,6 +161,7 @@ impl Client {
 
     /// `POST /api/v1/previews`: reads an uploaded file without sharing it.
     pub(crate) fn preview(&self, file: UploadedFile<'_>) -> ApiResult<FilePreview> {
+        // A preview shares nothing, so the parameters about sharing are left out.
         let options = PutOptions { dry_run: false, ..file.options };
         let file = UploadedFile { options, on_change: None, part_of: None, period: None, ..file };
         self.post_empty(&["previews"], file.query())
@@ -170,7 +171,7 @@ impl Client {
         let body = &mut std::io::empty();
         let media_type = "application/octet-stream";
         let upload = Upload { body, bytes: 0, media_type, format: None, base: None };
-        self.post(path, query, upload, true)
+        self.post(path, query, upload)
     }
 
     /// `GET /api/v1/datasets/{id}/files`: lists a dataset's files with their warnings. Release

@@ -6,7 +6,7 @@ use dela_protocol::api::{
 };
 use ureq::http::Method;
 
-use super::{ApiResult, CheckOptions, Client, ImportOptions, Withdrawing, flag};
+use super::{ApiResult, CheckOptions, Client, ImportOptions, Withdrawing, flag_parameter};
 
 impl Client {
     /// `GET /api/v1/sources`: lists the sources.
@@ -43,13 +43,17 @@ impl Client {
 
     /// `POST /api/v1/sources/{id}/run`: harvests a source now.
     pub fn run_source(&self, id: &str, dry_run: bool) -> ApiResult<SourceReport> {
-        self.call(Method::POST, &["sources", id, "run"], flag("dry_run", dry_run).as_slice())
+        self.call(
+            Method::POST,
+            &["sources", id, "run"],
+            flag_parameter("dry_run", dry_run).as_slice(),
+        )
     }
 
     /// Like [`Self::run_source`], and also withdraws vanished datasets that have uploaded files.
     pub fn run_source_withdrawing_files(&self, id: &str, dry_run: bool) -> ApiResult<SourceReport> {
         let mut query = vec![("withdraw_files", "true")];
-        query.extend(flag("dry_run", dry_run));
+        query.extend(flag_parameter("dry_run", dry_run));
         self.call(Method::POST, &["sources", id, "run"], &query)
     }
 

@@ -33,7 +33,7 @@ impl Client {
 
     /// `POST /api/v1/sql`: returns the result of a query.
     pub(crate) fn sql(&self, query: &SqlQuery, options: &[(&str, &str)]) -> ApiResult<SqlRows> {
-        self.read(self.send_sql(query, options)?, None)
+        self.read_json(self.send_sql(query, options)?, None)
     }
 
     /// Like [`Self::sql`], in the `_format` among the options.
@@ -42,10 +42,7 @@ impl Client {
         query: &SqlQuery,
         options: &[(&str, &str)],
     ) -> Result<impl Read + use<>, ClientError> {
-        Ok(self.reader(self.require_status(
-            self.send_sql(query, options)?,
-            StatusCode::OK,
-            None,
-        )?))
+        let response = self.send_sql(query, options)?;
+        Ok(self.body_reader(self.require_status(response, StatusCode::OK, None)?))
     }
 }

@@ -106,10 +106,10 @@ impl TokenSource {
             return Ok(Token { value: validate(token, &origin)?, origin });
         }
         if let Some(file) = &self.file {
-            return Ok(read(file)?);
+            return Ok(read_token_file(file)?);
         }
-        if let Some(data) = &self.data {
-            return Ok(read(&data.join(FILE_NAME))?);
+        if let Some(data_folder) = &self.data {
+            return Ok(read_token_file(&data_folder.join(FILE_NAME))?);
         }
 
         let node = client.node();
@@ -117,13 +117,10 @@ impl TokenSource {
             return Err(TokenError::NotGiven { node: node.to_string() }.into());
         }
         match client.token_file() {
-            Ok(answer) => Ok(read_reported(&answer.value.path, node)?),
+            Ok(answer) => Ok(read_reported_token_file(&answer.value.path, node)?),
             // An older node, or one behind a reverse proxy, does not report the path.
             Err(ClientError::Refused { .. } | ClientError::NotANode { .. }) => {
-                match data_folder().map(|folder| folder.join(FILE_NAME)) {
-                    Some(file) if file.exists() => Ok(read(&file)?),
-                    _ => Err(TokenError::NotFound { node: node.to_string() }.into()),
-                }
+                Ok(read_default_token_file(node)?)
             }
             Err(other) => Err(other),
         }
@@ -132,7 +129,7 @@ impl TokenSource {
 
 /// Reads the token file that a node reported. A local server is not necessarily trustworthy, so it
 /// must not be able to make the client send it any other file.
-fn read_reported(path: &str, node: &super::NodeAddress) -> Result<Token, TokenError> {
+fn read_reported_token_file(path: &str, node: &super::NodeAddress) -> Result<Token, TokenError> {
     let file = Path::new(path);
     if !file.is_absolute() || file.file_name() != Some(FILE_NAME.as_ref()) {
         return Err(TokenError::NotAToken {
@@ -140,10 +137,10 @@ fn read_reported(path: &str, node: &super::NodeAddress) -> Result<Token, TokenEr
             reason: "a node's token file must be named `token` and have an absolute path",
         });
     }
-    read(file)
+    read_token_file(file)
 }
 
-fn read(path: &Path) -> Result<Token, TokenError> {
+fn read_token_file(path: &Path) -> Result<Token, TokenError> {
     let unreadable = |reason| TokenError::Unreadable { path: path.to_owned(), reason };
     let origin = path.display().to_string();
     let file = File::open(path).map_err(unreadable)?;
@@ -178,14 +175,24 @@ fn validate(text: &str, origin: &str) -> Result<String, TokenError> {
     Ok(token.to_owned())
 }
 
-/// Returns the current user's default data folder.
-fn data_folder() -> Option<PathBuf> {
+/// Reads the token file in the current user's default data folder.
+fn read_default_token_file(node: &super::NodeAddress) -> Result<Token, TokenError> {
+    match default_data_folder().map(|folder| folder.join(FILE_NAME)) {
+        Some(file) if file.exists() => read_token_file(&file),
+        _ => Err(TokenError::NotFound { node: node.to_string() }),
+    }
+}
+
+fn default_data_folder() -> Option<PathBuf> {
     let home = || env::home_dir().filter(|home| home.is_absolute());
     if cfg!(target_os = "macos") {
         return Some(home()?.join("Library/Application Support/dela"));
     }
-    let xdg = env::var_os("XDG_DATA_HOME").map(PathBuf::from).filter(|path| path.is_absolute());
-    Some(xdg.or_else(|| Some(home()?.join(".local/share")))?.join("dela"))
+    let data_home = match env::var_os("XDG_DATA_HOME").map(PathBuf::from) {
+        Some(path) if path.is_absolute() => path,
+        _ => home()?.join(".local/share"),
+    };
+    Some(data_home.join("dela"))
 }
 
 #[cfg(test)]

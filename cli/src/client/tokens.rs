@@ -6,7 +6,7 @@ use dela_protocol::api::{
 };
 use ureq::http::Method;
 
-use super::{ApiResult, Client, ClientError, present};
+use super::{ApiResult, Client, ClientError, build_query};
 
 impl Client {
     /// `GET /api/v1/tokens`: lists the named tokens.
@@ -76,7 +76,7 @@ impl Client {
 
     /// `GET /api/v1/sessions`: lists the sessions and tokens of all users, or of one.
     pub(crate) fn sessions(&self, user: Option<&str>) -> ApiResult<SessionList> {
-        self.call(Method::GET, &["sessions"], &present(&[("user", user)]))
+        self.call(Method::GET, &["sessions"], &build_query(&[("user", user)]))
     }
 
     /// `DELETE /api/v1/sessions`: ends a user's sessions and revokes their tokens.
@@ -87,6 +87,6 @@ impl Client {
     /// `GET /api/v1/trace`: returns the audit log, newest first. `after` is the pagination cursor.
     pub fn trace(&self, after: Option<u64>) -> ApiResult<Trace> {
         let after = after.map(|after| after.to_string());
-        self.call(Method::GET, &["trace"], &present(&[("after", after.as_deref())]))
+        self.call(Method::GET, &["trace"], &build_query(&[("after", after.as_deref())]))
     }
 }

@@ -5,7 +5,7 @@ use std::io::Read;
 use dela_protocol::api::{EditionReport, TrashList};
 use ureq::http::Method;
 
-use super::{ApiResult, Client, ClientError, present};
+use super::{ApiResult, Client, ClientError, build_query};
 
 /// The options for restoring a file from the trash.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -39,7 +39,7 @@ impl Client {
 
     /// `POST /api/v1/trash/{id}/restore`: shares a file from the trash again.
     pub fn restore_trashed(&self, id: &str, options: &RestoreOptions) -> ApiResult<EditionReport> {
-        let query = present(&[
+        let query = build_query(&[
             ("dataset", options.dataset.as_deref()),
             ("name", options.name.as_deref()),
             ("anyway", options.anyway.then_some("true")),

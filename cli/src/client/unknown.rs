@@ -23,16 +23,18 @@ struct LoggedValue {
 
 impl UnknownValueLog {
     /// Records the unknown values of a decoded response.
-    pub(crate) fn record(&self, response: &impl Serialize, unknown: Vec<UnknownValue>) {
-        if unknown.is_empty() {
+    pub(crate) fn record(&self, response: &impl Serialize, unknown_values: Vec<UnknownValue>) {
+        if unknown_values.is_empty() {
             return;
         }
         let response = serde_json::to_value(response).unwrap_or_default();
-        self.entries().extend(unknown.into_iter().map(|UnknownValue { pointer, value }| {
-            let (parent, field) = pointer.rsplit_once('/').unwrap_or_default();
-            let object = response.pointer(parent).cloned().unwrap_or_default();
-            LoggedValue { object, field: field.to_owned(), value }
-        }));
+        let mut entries = self.entries();
+        for UnknownValue { pointer, value } in unknown_values {
+            // A JSON pointer such as `/agencies/3/state` ends with the name of the field.
+            let (object_pointer, field) = pointer.rsplit_once('/').unwrap_or_default();
+            let object = response.pointer(object_pointer).cloned().unwrap_or_default();
+            entries.push(LoggedValue { object, field: field.to_owned(), value });
+        }
     }
 
     /// Returns the node's value if `field` of `object` holds a placeholder.
@@ -41,13 +43,15 @@ impl UnknownValueLog {
         if entries.is_empty() {
             return None;
         }
-        let Ok(Value::Object(fields)) = serde_json::to_value(object) else { return None };
+        let Ok(Value::Object(object_fields)) = serde_json::to_value(object) else { return None };
+
         // A flattened struct has only some of the fields of the JSON object it came from.
-        let is_same = |entry: &&LoggedValue| {
-            entry.field == field
-                && fields.iter().all(|(name, value)| entry.object.get(name) == Some(value))
+        let is_same_object = |logged: &Value| {
+            object_fields.iter().all(|(name, value)| logged.get(name) == Some(value))
         };
-        entries.iter().rfind(is_same).map(|entry| entry.value.clone())
+        let newest =
+            entries.iter().rfind(|entry| entry.field == field && is_same_object(&entry.object))?;
+        Some(newest.value.clone())
     }
 
     /// Empties the log, and returns its distinct field names and values.

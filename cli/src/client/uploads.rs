@@ -7,7 +7,7 @@ use dela_protocol::id::FileId;
 use ureq::SendBody;
 use ureq::http::{Request, StatusCode, header};
 
-use super::{ApiResult, Client, ClientError, EMPTY_BODY, UploadedFile, flag};
+use super::{ApiResult, Client, ClientError, EMPTY_BODY, UploadedFile, flag_parameter};
 
 /// An upload in progress.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -32,7 +32,11 @@ pub struct PutOptions {
 impl PutOptions {
     pub(super) fn parameters(self) -> Vec<(&'static str, &'static str)> {
         let language = self.language.map(|language| ("language", language));
-        let all = [flag("anyway", self.anyway), flag("dry_run", self.dry_run), language];
+        let all = [
+            flag_parameter("anyway", self.anyway),
+            flag_parameter("dry_run", self.dry_run),
+            language,
+        ];
         all.into_iter().flatten().collect()
     }
 }
@@ -44,14 +48,16 @@ impl Client {
         let token = self.token.find(self)?;
         let request = Request::post(url).header("upload-length", bytes);
         let mut response = self.send(request, EMPTY_BODY, Some(&token))?;
-        let header_value = |name| response.headers().get(name)?.to_str().ok();
-        let id = header_value(header::LOCATION.as_str()).and_then(|id| id.rsplit('/').next());
-        let offset = header_value("upload-offset").and_then(|offset| offset.parse().ok());
+
+        let header_text = |name| response.headers().get(name)?.to_str().ok();
+        // The upload's URL ends with its id.
+        let id = header_text(header::LOCATION.as_str()).and_then(|url| url.rsplit('/').next());
+        let offset = header_text("upload-offset").and_then(|offset| offset.parse().ok());
         match (response.status(), id, offset) {
             (StatusCode::CREATED, Some(id), Some(offset)) => {
                 Ok(Begun { id: id.to_owned(), offset })
             }
-            _ => Err(self.refusal(&mut response, Some(&token))),
+            _ => Err(self.error_from_response(&mut response, Some(&token))),
         }
     }
 

@@ -37,18 +37,20 @@ impl Client {
         request: &Request<()>,
         mut response: Response<Body>,
     ) -> Result<Response<Body>, ClientError> {
-        if self.waiting == Waiting::WithMessage && retry_delay(&response).is_some() {
+        let is_pending = retry_delay(&response).is_some();
+        if is_pending && self.waiting == Waiting::WithMessage {
             // A spinner may be on the line.
-            let clear = if io::stderr().is_terminal() { "\r\x1b[2K" } else { "" };
+            let erase_line = if io::stderr().is_terminal() { "\r\x1b[2K" } else { "" };
             let message = "waiting: the node is still fetching or reading the file";
-            drop(writeln!(io::stderr(), "{clear}{message}"));
+            drop(writeln!(io::stderr(), "{erase_line}{message}"));
         }
-        let begun = Instant::now();
-        while let Some(pause) = retry_delay(&response)
-            && begun.elapsed() < WAIT_MAX
+
+        let started_at = Instant::now();
+        while let Some(delay) = retry_delay(&response)
+            && started_at.elapsed() < WAIT_MAX
         {
-            thread::sleep(pause);
-            response = self.run(request.clone())?;
+            thread::sleep(delay);
+            response = self.send_once(request.clone())?;
         }
         Ok(response)
     }

@@ -26,41 +26,47 @@ impl AgenciesArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.client();
         if self.contacts {
-            let csv = client.members_csv(output.language());
-            return Ok(
-                output.stream(csv.map_err(|error| Error::or_too_old(error, "list contacts"))?)?
-            );
+            let csv = client
+                .members_csv(output.language())
+                .map_err(|error| Error::or_too_old(error, "list contacts"))?;
+            return Ok(output.stream(csv)?);
         }
 
-        // Other nouns take the verb `list`.
-        let Some(name) = self.agency.as_ref().filter(|name| *name != "list") else {
-            return list(&client, output);
-        };
-        let id = lookup::agency(&client, name)?;
-        output.json_or(&client.agency(&id.to_string())?, show)
+        match self.agency.as_deref() {
+            // Other commands have the subcommand `list`, so users may type it here too.
+            None | Some("list") => list(&client, output),
+            Some(name) => {
+                let id = lookup::resolve_agency(&client, name)?;
+                output.json_or(&client.agency(&id.to_string())?, show)
+            }
+        }
     }
 }
 
 fn list(client: &Client, output: &mut Output) -> Result<(), Error> {
-    let first = client.agencies(None)?;
-    let mut json = vec![first.json];
-    let mut list = first.value;
-    while let Some(next) = list.next.take() {
-        let more = client.agencies(Some(&next))?;
-        json.push(more.json);
-        let more = more.value;
-        if more.agencies.is_empty() {
+    let first_page = client.agencies(None)?;
+    let mut json_pages = vec![first_page.json];
+    let mut agencies = first_page.value.agencies;
+    let mut next_cursor = first_page.value.next;
+    while let Some(cursor) = next_cursor {
+        let page = client.agencies(Some(&cursor))?;
+        json_pages.push(page.json);
+        if page.value.agencies.is_empty() {
             break;
         }
-        list.next = more.next;
-        list.agencies.extend(more.agencies);
+        agencies.extend(page.value.agencies);
+        next_cursor = page.value.next;
     }
 
     if output.is_json() {
-        let json = pages::join(&json, "agencies", None).map_err(io::Error::from)?;
+        let json = pages::join(&json_pages, "agencies", None).map_err(io::Error::from)?;
         return Ok(output.json(&json)?);
     }
-    if list.agencies.is_empty() {
+    show_list(&agencies, output)
+}
+
+fn show_list(agencies: &[AgencySummary], output: &mut Output) -> Result<(), Error> {
+    if agencies.is_empty() {
         output.say("no agency has published yet");
         output.suggest("`dela import FILE` publishes a catalogue");
         return Ok(());
@@ -68,30 +74,28 @@ fn list(client: &Client, output: &mut Output) -> Result<(), Error> {
 
     let mut table =
         Table::new([Left("ID"), Cut("NAME"), Right("DATASETS"), Left("STATE"), Left("CONFIRMED")]);
-    for agency in &list.agencies {
-        let own = if agency.own { " (this node)" } else { "" };
+    for agency in agencies {
+        let own_marker = if agency.own { " (this node)" } else { "" };
         table.row([
             agency.id.short(),
-            format!("{}{own}", agency.name),
+            format!("{}{own_marker}", agency.name),
             number(agency.datasets),
-            output.label(agency, "state", state(agency.state)),
+            output.enum_label(agency, "state", state_label(agency.state)),
             agency.confirmed_at.map_or_default(moment),
         ]);
     }
     output.table(&table)?;
 
-    for agency in &list.agencies {
+    for agency in agencies {
         if let Some(throttled) = &agency.throttled {
-            let name = &agency.name;
-            let reason = &throttled.reason;
-            output.warning(&format!("{name} is rate-limited: {reason}"));
+            output.warning(&format!("{} is rate-limited: {}", agency.name, throttled.reason));
         }
     }
-    output.say(&count(list.agencies.len() as u64, "agency", "agencies"));
+    output.say(&count(agencies.len() as u64, "agency", "agencies"));
     Ok(())
 }
 
-const fn state(state: AgencyState) -> &'static str {
+const fn state_label(state: AgencyState) -> &'static str {
     match state {
         AgencyState::Complete => "complete",
         AgencyState::CatchingUp => "catching up",
@@ -122,7 +126,7 @@ fn show(agency: &AgencySummary, output: &mut Output) -> Result<(), Error> {
                  chose the same one"
         }
     };
-    output.field("state", &output.label(agency, "state", state))?;
+    output.field("state", &output.enum_label(agency, "state", state))?;
     output.field("datasets", &number(agency.datasets))?;
 
     let bytes = count(agency.bytes, "byte", "bytes");

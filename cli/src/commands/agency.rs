@@ -1,5 +1,7 @@
 //! `dela agency`: shows or changes the details of the node's own agency.
 
+use std::collections::BTreeMap;
+
 use clap::Args;
 
 use crate::args::{Global, TokenArgs};
@@ -46,10 +48,16 @@ impl AgencyArgs {
             ("domain", &self.domain),
             ("licence", &self.licence),
         ];
-        let changes = fields.iter().filter_map(|(name, value)| Some((*name, value.as_deref()?)));
+        let mut changes = BTreeMap::new();
+        for (name, value) in fields {
+            if let Some(value) = value {
+                changes.insert(name, value.as_str());
+            }
+        }
+
         let client = global.writing_client(&self.token, output);
         let answer = client
-            .agency_details(&changes.collect())
+            .agency_details(&changes)
             .map_err(|error| Error::or_too_old(error, "show the agency's details"))?;
         output.json_or(&answer, |details, output| {
             for (name, _) in fields {

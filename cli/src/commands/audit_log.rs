@@ -3,8 +3,10 @@
 use clap::Args;
 use dela_protocol::api::Deed;
 use serde_json::Value;
+use serde_json::value::RawValue;
 
 use crate::args::{Global, TokenArgs};
+use crate::client::Client;
 use crate::error::Error;
 use crate::output::{Cut, Left, Output, Right, Table, clean, moment, pages};
 
@@ -28,81 +30,94 @@ pub(crate) struct AuditLogArgs {
     token: TokenArgs,
 }
 
+/// An entry of the audit log, with its JSON as the node sent it.
+struct AuditEntry {
+    deed: Deed,
+    json: Box<RawValue>,
+}
+
 impl AuditLogArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.writing_client(&self.token, output);
-        let mut deeds = Vec::new();
-        let mut after = None;
-        while deeds.len() < self.limit {
-            let answer = client.trace(after)?;
-            let json = pages::elements(&answer.json, "deeds").map_err(std::io::Error::from)?;
-            let answer = answer.value;
-            let is_wanted = |deed: &Deed| self.by.as_ref().is_none_or(|by| is_by(deed, by));
-            deeds.extend(answer.deeds.into_iter().zip(json).filter(|(deed, _)| is_wanted(deed)));
-            after = answer.next;
-            if after.is_none() {
-                break;
-            }
-        }
-        deeds.truncate(self.limit);
+        let entries = self.fetch_entries(&client)?;
 
         if output.is_list() {
-            let entries: Vec<_> = deeds.iter().map(|(_, json)| json.get()).collect();
-            return Ok(output.json(&format!("{{\"deeds\":[{}]}}", entries.join(",")))?);
+            let elements: Vec<_> = entries.iter().map(|entry| entry.json.get()).collect();
+            return Ok(output.json(&format!("{{\"deeds\":[{}]}}", elements.join(",")))?);
         }
         if output.is_json() {
-            for (_, json) in &deeds {
-                output.json_line(json.get())?;
+            for entry in &entries {
+                output.json_line(entry.json.get())?;
             }
             return Ok(());
         }
-        if deeds.is_empty() {
+        if entries.is_empty() {
             output.say("no audit entries found");
             return Ok(());
         }
 
         if self.sentences || output.is_terminal() {
             // A node of release 0.1.0 sends no sentences.
-            let lines = deeds.iter().map(|(deed, json)| line(deed, json.get()));
-            if let Some(lines) = lines.collect::<Option<Vec<_>>>() {
-                return Ok(lines.iter().try_for_each(|line| output.line(line))?);
+            let sentences: Option<Vec<String>> = entries.iter().map(sentence_line).collect();
+            if let Some(sentences) = sentences {
+                return Ok(sentences.iter().try_for_each(|sentence| output.line(sentence))?);
             }
         }
+        show_table(&entries, output)
+    }
 
-        let mut table = Table::new([
-            Left("TIME"),
-            Left("TOKEN"),
-            Left("REQUEST"),
-            Cut("TARGET"),
-            Right("STATUS"),
-        ]);
-        for (deed, _) in &deeds {
-            let trial = if deed.dry_run { " (dry run)" } else { "" };
-            table.row([
-                moment(deed.at),
-                deed.who.clone(),
-                format!("{} {}{trial}", deed.method, deed.path),
-                deed.about.clone().unwrap_or_default(),
-                deed.status.map_or_else(|| "none".to_owned(), |status| status.to_string()),
-            ]);
+    /// Fetches pages until there are `--limit` entries that match `--by`.
+    fn fetch_entries(&self, client: &Client) -> Result<Vec<AuditEntry>, Error> {
+        let mut entries = Vec::new();
+        let mut cursor = None;
+        while entries.len() < self.limit {
+            let page = client.trace(cursor)?;
+            let raw_entries = pages::elements(&page.json, "deeds").map_err(std::io::Error::from)?;
+            for (deed, json) in page.value.deeds.into_iter().zip(raw_entries) {
+                if self.by.as_ref().is_none_or(|user| is_by(&deed, user)) {
+                    entries.push(AuditEntry { deed, json });
+                }
+            }
+            cursor = page.value.next;
+            if cursor.is_none() {
+                break;
+            }
         }
-        Ok(output.table(&table)?)
+        entries.truncate(self.limit);
+        Ok(entries)
     }
 }
 
 /// Returns the name and the account id of a person who used single sign-on.
-fn person(deed: &Deed) -> Option<(&str, &str)> {
+fn sso_name_and_account(deed: &Deed) -> Option<(&str, &str)> {
     deed.who.strip_suffix(')')?.split_once(" (sso:")
 }
 
 fn is_by(deed: &Deed, by: &str) -> bool {
-    deed.who == by || person(deed).is_some_and(|(name, account)| name == by || account == by)
+    deed.who == by
+        || sso_name_and_account(deed).is_some_and(|(name, account)| name == by || account == by)
 }
 
 /// Returns an entry's time and sentence, if the node sent one.
-fn line(deed: &Deed, json: &str) -> Option<String> {
-    let fields: Value = serde_json::from_str(json).ok()?;
+fn sentence_line(AuditEntry { deed, json }: &AuditEntry) -> Option<String> {
+    let fields: Value = serde_json::from_str(json.get()).ok()?;
     let sentence = fields.get("sentence")?.as_str()?;
-    let account = person(deed).map_or_default(|(_, id)| format!(" [account {id}]"));
+    let account = sso_name_and_account(deed).map_or_default(|(_, id)| format!(" [account {id}]"));
     Some(format!("{}  {}", moment(deed.at), clean(&format!("{sentence}{account}"))))
+}
+
+fn show_table(entries: &[AuditEntry], output: &mut Output) -> Result<(), Error> {
+    let mut table =
+        Table::new([Left("TIME"), Left("TOKEN"), Left("REQUEST"), Cut("TARGET"), Right("STATUS")]);
+    for AuditEntry { deed, .. } in entries {
+        let dry_run_marker = if deed.dry_run { " (dry run)" } else { "" };
+        table.row([
+            moment(deed.at),
+            deed.who.clone(),
+            format!("{} {}{dry_run_marker}", deed.method, deed.path),
+            deed.about.clone().unwrap_or_default(),
+            deed.status.map_or_else(|| "none".to_owned(), |status| status.to_string()),
+        ]);
+    }
+    Ok(output.table(&table)?)
 }

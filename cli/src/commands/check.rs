@@ -4,6 +4,7 @@
 use std::io;
 
 use clap::Args;
+use dela_protocol::api::CheckReport;
 
 use crate::args::{Global, TokenArgs};
 use crate::client::CheckOptions;
@@ -67,70 +68,94 @@ impl CheckArgs {
             None => output.language(),
         };
         if let Some(schema) = &self.schema {
-            let file = &self.file;
-            let aliases = &self.aliases;
-            return Conformance { file, schema, aliases, language }.run(output);
+            let conformance =
+                Conformance { file: &self.file, schema, aliases: &self.aliases, language };
+            return conformance.run(output);
         }
 
-        let base = self.base.as_deref();
         let options = CheckOptions { profile: self.profile, language };
-        let (name, report, json) = if let Some(address) = source::address(&self.file) {
-            source::reject_file_flags(self.format, base)?;
-            let client = global.writing_client(&self.token, output);
-            let answer = output.with_spinner(&format!("The node is fetching {address}"), || {
-                client.check_at(address, options)
-            })?;
-            (address.to_owned(), answer.value, answer.json)
-        } else {
-            let data = if self.format.is_none() { DataFile::read(&self.file)? } else { None };
-            // An inventory is a spreadsheet, but it is checked as a catalogue.
-            let data = data.filter(|data| !data.is_inventory());
-            if let Some(data) = data.as_ref().filter(|data| data.is_named_table()) {
-                return data.check(output);
-            }
-
-            // Any other file is tried as a catalogue first, and as data if it has no datasets.
-            let checked = Source::read(&self.file)
-                .and_then(|source| Ok((source.check(self.format, base, options)?, source)));
-            let has_datasets = checked.as_ref().is_ok_and(|(report, _)| report.datasets > 0);
-            if let Some(data) = data.filter(|data| !has_datasets && !data.looks_like_catalogue()) {
-                if data.is_data() {
-                    output.say("checked as a data file; use --format if it is a catalogue");
-                    return data.check(output);
-                }
-                output
-                    .say("checked as a catalogue; as a data file, the privacy check found nothing");
-            }
-            let (mut report, source) = checked?;
-            table::add_privacy_warnings(&source, &mut report, language);
-            let json = serde_json::to_string(&report).map_err(io::Error::from)?;
-            (source.name, report, json)
+        let Some(url) = source::as_web_url(&self.file) else {
+            return self.check_local_file(options, output);
         };
-
-        if output.is_json() {
-            output.json(&json)?;
-        } else {
-            source::findings(output, &name, &report.findings, usize::MAX, Verdict::Refused)?;
-            output.line(&format!(
-                "{}: {}, {} in {} and {}, read as {}",
-                name,
-                count(report.errors, "error", "errors"),
-                count(report.warnings, "warning", "warnings"),
-                count(report.datasets, "dataset", "datasets"),
-                count(report.triples, "triple", "triples"),
-                report.format
-            ))?;
-        }
-
-        if report.errors > 0 {
-            let errors = count(report.errors, "error", "errors");
-            return Err(Error::refused(format!("{name} has {errors}"))
-                .hint("fix the listed errors and check again"));
-        }
-        let next = if name == "stdin" { "FILE" } else { &name };
-        output.suggest(&format!(
-            "`dela import {next} --dry-run` shows what publishing it would change"
-        ));
-        Ok(())
+        source::reject_file_flags(self.format, self.base.as_deref())?;
+        let client = global.writing_client(&self.token, output);
+        let answer = output.with_spinner(&format!("The node is fetching {url}"), || {
+            client.check_at(url, options)
+        })?;
+        print_report(url, &answer.value, &answer.json, output)
     }
+
+    fn check_local_file(&self, options: CheckOptions, output: &mut Output) -> Result<(), Error> {
+        let data_file = self.read_possible_data_file()?;
+        if let Some(file) = &data_file
+            && file.has_table_extension()
+        {
+            return file.check(output);
+        }
+
+        // Any other file is tried as a catalogue first, and as data if it has no datasets.
+        let as_catalogue = self.check_as_catalogue(options);
+        let has_datasets = as_catalogue.as_ref().is_ok_and(|(_, report)| report.datasets > 0);
+        if let Some(file) = data_file
+            && !has_datasets
+            && !file.looks_like_catalogue()
+        {
+            if file.is_data() {
+                output.say("checked as a data file; use --format if it is a catalogue");
+                return file.check(output);
+            }
+            output.say("checked as a catalogue; as a data file, the privacy check found nothing");
+        }
+
+        let (source, mut report) = as_catalogue?;
+        table::add_privacy_warnings(&source, &mut report, options.language);
+        let json = serde_json::to_string(&report).map_err(io::Error::from)?;
+        print_report(&source.name, &report, &json, output)
+    }
+
+    /// Reads the input, unless it is certainly a catalogue.
+    fn read_possible_data_file(&self) -> Result<Option<DataFile<'_>>, Error> {
+        if self.format.is_some() {
+            return Ok(None);
+        }
+        // An inventory is a spreadsheet, but it is checked as a catalogue.
+        Ok(DataFile::read(&self.file)?.filter(|file| !file.is_inventory()))
+    }
+
+    fn check_as_catalogue(&self, options: CheckOptions) -> Result<(Source, CheckReport), Error> {
+        let source = Source::read(&self.file)?;
+        let report = source.check(self.format, self.base.as_deref(), options)?;
+        Ok((source, report))
+    }
+}
+
+/// Prints the report on a catalogue, and fails if it has errors.
+fn print_report(
+    name: &str,
+    report: &CheckReport,
+    json: &str,
+    output: &mut Output,
+) -> Result<(), Error> {
+    let errors = count(report.errors, "error", "errors");
+    if output.is_json() {
+        output.json(json)?;
+    } else {
+        source::print_findings(output, name, &report.findings, usize::MAX, Verdict::Refused)?;
+        output.line(&format!(
+            "{name}: {errors}, {} in {} and {}, read as {}",
+            count(report.warnings, "warning", "warnings"),
+            count(report.datasets, "dataset", "datasets"),
+            count(report.triples, "triple", "triples"),
+            report.format
+        ))?;
+    }
+
+    if report.errors > 0 {
+        return Err(Error::refused(format!("{name} has {errors}"))
+            .hint("fix the listed errors and check again"));
+    }
+    let file = if name == "stdin" { "FILE" } else { name };
+    output
+        .suggest(&format!("`dela import {file} --dry-run` shows what publishing it would change"));
+    Ok(())
 }

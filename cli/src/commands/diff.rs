@@ -1,10 +1,11 @@
 //! `dela diff`: compares two editions of a dataset's table.
 
 use clap::Args;
+use dela_tables::diff::Difference;
 
 use super::tables;
 use crate::args::Global;
-use crate::client::{TableChanges, present};
+use crate::client::{TableChanges, build_query};
 use crate::error::Error;
 use crate::lookup::{DatasetName, EditionName};
 use crate::output::{Cut, Left, Output, Right, Table, clean, count, localised};
@@ -37,22 +38,23 @@ pub(crate) struct DiffArgs {
 impl DiffArgs {
     pub(crate) fn run(mut self, global: &Global, output: &mut Output) -> Result<(), Error> {
         // The dataset may be given as the URL of a table's page, which also names the file.
-        self.file = self.file.or(self.dataset.take_file());
+        self.file = self.file.or(self.dataset.take_file_from_url());
         let client = global.client();
-        let table = self.table.map(|index| index.to_string());
         let dataset = self.dataset.resolve(&client)?;
         let file = self.name.as_deref().or(self.file.as_deref());
-        let resolve = |named: &EditionName| {
-            named.resolve(&client, &dataset, file).map(|hash| hash.to_string())
-        };
+        let table = self.table.map(|index| index.to_string());
 
-        let since = self.since.as_ref().map(resolve).transpose()?;
-        let edition = self.edition.as_ref().map(resolve).transpose()?;
-        let query = present(&[
+        let whole_hash = |edition: &EditionName| {
+            edition.resolve(&client, &dataset, file).map(|hash| hash.to_string())
+        };
+        let earlier_hash = self.since.as_ref().map(whole_hash).transpose()?;
+        let later_hash = self.edition.as_ref().map(whole_hash).transpose()?;
+
+        let query = build_query(&[
             ("_file", file),
             ("_table", table.as_deref()),
-            ("_since", since.as_deref()),
-            ("_edition", edition.as_deref()),
+            ("_since", earlier_hash.as_deref()),
+            ("_edition", later_hash.as_deref()),
         ]);
         output.json_or(&client.table_changes(&dataset, &query)?, show)
     }
@@ -67,29 +69,45 @@ fn show(changes: &TableChanges, output: &mut Output) -> Result<(), Error> {
     output.heading(&clean(&changes.name))?;
     output.field("from", &changes.since)?;
     output.field("to", &changes.edition)?;
-    tables::difference_summary(difference, output)?;
+    tables::print_difference_summary(difference, output)?;
     if difference.rows.is_empty() {
         return Ok(());
     }
 
+    show_changed_rows(difference, output)?;
+    let counts = difference.counts;
+    let change_count = counts.added + counts.removed + counts.changed;
+    if change_count > difference.rows.len() {
+        output.say(&format!("only the first {} differences are listed", difference.rows.len()));
+    }
+    Ok(())
+}
+
+fn show_changed_rows(difference: &Difference, output: &mut Output) -> Result<(), Error> {
     let headings: Vec<_> = difference.columns.iter().map(|name| clean(name)).collect();
-    let columns = [Left(""), Right("ROW")].into_iter().chain(headings.iter().map(|name| Cut(name)));
-    let mut table = Table::new(columns.collect::<Vec<_>>());
+    let mut columns = vec![Left(""), Right("ROW")];
+    columns.extend(headings.iter().map(|name| Cut(name)));
+    let mut table = Table::new(columns);
+
+    let mut add_line = |sign: &str, row_number: String, cells: &[String]| {
+        table.row([sign.to_owned(), row_number].into_iter().chain(cells.iter().cloned()));
+    };
     for row in &difference.rows {
-        for (sign, number, cells) in [("-", row.old_row, &row.old), ("+", row.new_row, &row.new)] {
-            let Some(number) = number else { continue };
-            table.row([sign.to_owned(), number.to_string()].into_iter().chain(cells.clone()));
+        if let Some(row_number) = row.old_row {
+            add_line("-", row_number.to_string(), &row.old);
+        }
+        if let Some(row_number) = row.new_row {
+            add_line("+", row_number.to_string(), &row.new);
         }
     }
 
     output.line("")?;
-    let hidden = output.wide_table(table)? as u64;
-    if hidden > 0 {
-        output.say(&format!("{} not shown; --json has them", count(hidden, "column", "columns")));
-    }
-    let counts = difference.counts;
-    if counts.added + counts.removed + counts.changed > difference.rows.len() {
-        output.say(&format!("only the first {} differences are listed", difference.rows.len()));
+    let hidden_columns = output.wide_table(table)? as u64;
+    if hidden_columns > 0 {
+        output.say(&format!(
+            "{} not shown; --json has them",
+            count(hidden_columns, "column", "columns")
+        ));
     }
     Ok(())
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use clap::Args;
-use dela_protocol::api::{Extended, HealthChecks, HealthState, NodeProblem};
+use dela_protocol::api::{Extended, HealthChecks, HealthReport, HealthState, NodeProblem};
 
 use crate::args::{Global, TokenArgs};
 use crate::error::Error;
@@ -32,41 +32,29 @@ impl DoctorArgs {
         let client = global.writing_client(&self.token, output);
         if self.test_mail {
             let answer = client.test_mail()?;
-            let sent = format!("Sent a test e-mail to {}", answer.value.recipients.join(", "));
-            return Ok(output.json_or_done(&answer.json, &clean(&sent))?);
+            let message = format!("Sent a test e-mail to {}", answer.value.recipients.join(", "));
+            return Ok(output.json_or_done(&answer.json, &clean(&message))?);
         }
 
         let answer = client.health(output.language())?;
         let report = Extended::<_, HealthChecks> { more: answer.extension(), base: answer.value };
-        let problems = &report.more.problems;
         if output.is_json() {
             output.json(&answer.json)?;
         } else {
-            for part in report.all() {
-                let label = if part.part == "reach" { "reachability" } else { &part.part };
-                let label = output.label(&part, "part", label);
-                let mark = output.label(&part, "state", mark(part.state));
-                output.field(&label, &format!("{mark} {}", part.message))?;
-            }
-            show_problems(problems, output)?;
-            for part in report.all().filter(|part| part.state >= HealthState::Warning) {
-                let hint = part.hint.as_deref().unwrap_or_default();
-                if !hint.is_empty() && !problems.iter().any(|problem| problem.remedy == hint) {
-                    output.suggest(hint);
-                }
-            }
+            show_health(&report, output)?;
         }
 
-        let part_states = report.all().map(|part| part.state);
-        let mut states = part_states.chain(problems.iter().map(|problem| problem.state));
-        if states.any(|state| state == HealthState::Bad) {
+        let has_failed_check = report.all().any(|check| check.state == HealthState::Bad);
+        let has_urgent_problem =
+            report.more.problems.iter().any(|problem| problem.state == HealthState::Bad);
+        if has_failed_check || has_urgent_problem {
             return Err(Error::refused("the node has an urgent problem"));
         }
         Ok(())
     }
 }
 
-const fn mark(state: HealthState) -> &'static str {
+const fn state_symbol(state: HealthState) -> &'static str {
     match state {
         HealthState::Good => "✓",
         HealthState::Unknown => "?",
@@ -75,29 +63,56 @@ const fn mark(state: HealthState) -> &'static str {
     }
 }
 
+fn show_health(
+    report: &Extended<HealthReport, HealthChecks>,
+    output: &mut Output,
+) -> Result<(), Error> {
+    for check in report.all() {
+        let name = if check.part == "reach" { "reachability" } else { &check.part };
+        let label = output.enum_label(&check, "part", name);
+        let symbol = output.enum_label(&check, "state", state_symbol(check.state));
+        output.field(&label, &format!("{symbol} {}", check.message))?;
+    }
+
+    let problems = &report.more.problems;
+    show_problems(problems, output)?;
+
+    for check in report.all().filter(|check| check.state >= HealthState::Warning) {
+        let hint = check.hint.as_deref().unwrap_or_default();
+        let is_shown_as_remedy = problems.iter().any(|problem| problem.remedy == hint);
+        if !hint.is_empty() && !is_shown_as_remedy {
+            output.suggest(hint);
+        }
+    }
+    Ok(())
+}
+
 fn show_problems(problems: &[NodeProblem], output: &mut Output) -> Result<(), Error> {
     if problems.is_empty() {
         return Ok(());
     }
     output.line("")?;
     output.heading("Problems")?;
-    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+
+    let mut count_by_kind: BTreeMap<&str, usize> = BTreeMap::new();
     for problem in problems {
-        let count = counts.entry(&problem.kind).or_default();
+        let count = count_by_kind.entry(&problem.kind).or_default();
         *count += 1;
         if *count <= SHOWN_PER_KIND_MAX {
             let kind = clean(&problem.kind);
-            output.field(&kind, &format!("{} {}", mark(problem.state), problem.cause))?;
+            output.field(&kind, &format!("{} {}", state_symbol(problem.state), problem.cause))?;
             output.field("  since", &moment(problem.since))?;
             output.field("  error", problem.detail.as_deref().unwrap_or_default())?;
             output.field("  remedy", &problem.remedy)?;
         }
     }
 
-    for (kind, count) in counts.into_iter().filter(|(_, count)| *count > SHOWN_PER_KIND_MAX) {
-        let rest = count - SHOWN_PER_KIND_MAX;
-        output
-            .field(&clean(kind), &format!("and {rest} more, which `dela doctor --json` lists"))?;
+    for (kind, count) in count_by_kind {
+        let omitted = count.saturating_sub(SHOWN_PER_KIND_MAX);
+        if omitted > 0 {
+            let note = format!("and {omitted} more, which `dela doctor --json` lists");
+            output.field(&clean(kind), &note)?;
+        }
     }
     Ok(())
 }

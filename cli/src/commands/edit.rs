@@ -127,11 +127,11 @@ impl EditArgs {
     fn patch(&self, output: &mut Output) -> DatasetPatch {
         // In a patch, `None` leaves a field as it is, and an empty value clears it.
         let clears = |field| self.clear.contains(&field);
-        let text = |value: &Option<String>, field| {
-            value.clone().or_else(|| clears(field).then(String::new))
+        let text_change = |value: &Option<String>, field| {
+            if value.is_none() && clears(field) { Some(String::new()) } else { value.clone() }
         };
-        let list = |values: &[String], field| {
-            (!values.is_empty() || clears(field)).then(|| values.to_vec())
+        let list_change = |values: &[String], field| {
+            if values.is_empty() && !clears(field) { None } else { Some(values.to_vec()) }
         };
 
         let mut patch = DatasetPatch::default();
@@ -140,15 +140,15 @@ impl EditArgs {
         patch.keyword = clears(OptionalField::Keyword).then(Vec::new);
         patch.add_keyword.clone_from(&self.add_keyword);
         patch.remove_keyword.clone_from(&self.remove_keyword);
-        patch.theme = list(&self.theme, OptionalField::Theme);
-        patch.conforms_to = list(&self.conforms_to, OptionalField::ConformsTo);
-        patch.licence = text(&self.licence, OptionalField::Licence);
+        patch.theme = list_change(&self.theme, OptionalField::Theme);
+        patch.conforms_to = list_change(&self.conforms_to, OptionalField::ConformsTo);
+        patch.licence = text_change(&self.licence, OptionalField::Licence);
         patch.access_rights.clone_from(&self.access_rights);
-        patch.frequency = text(&self.frequency, OptionalField::Frequency);
+        patch.frequency = text_change(&self.frequency, OptionalField::Frequency);
 
-        patch.contact_name = text(&self.contact_name, OptionalField::Contact);
-        patch.contact_email = text(&self.contact_email, OptionalField::Contact);
-        patch.landing_page = text(&self.landing_page, OptionalField::LandingPage);
+        patch.contact_name = text_change(&self.contact_name, OptionalField::Contact);
+        patch.contact_email = text_change(&self.contact_email, OptionalField::Contact);
+        patch.landing_page = text_change(&self.landing_page, OptionalField::LandingPage);
 
         patch.distribution = clears(OptionalField::Distribution).then(Vec::new);
         patch.remove_distribution.clone_from(&self.remove_distribution);

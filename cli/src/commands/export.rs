@@ -81,7 +81,8 @@ impl ExportArgs {
                 "use `--format json-ld` for RDF as JSON, or `dela show --json` for the API's JSON",
             ));
         }
-        if self.signed && self.output.is_none() && output.is_terminal() {
+        let prints_to_terminal = self.output.is_none() && output.is_terminal();
+        if self.signed && prints_to_terminal {
             return Err(Error::usage(
                 "a signed record is binary and cannot be printed to a terminal",
             )
@@ -89,51 +90,39 @@ impl ExportArgs {
         }
 
         let body = match self.format() {
-            ExportFormat::Turtle => self.body(&client, OutputFormat::Turtle),
-            ExportFormat::RdfXml => self.body(&client, OutputFormat::RdfXml),
-            ExportFormat::JsonLd => self.body(&client, OutputFormat::JsonLd),
-            ExportFormat::NTriples => self.body(&client, OutputFormat::NTriples),
-            ExportFormat::Xlsx => self.inventory("xlsx", global, output),
-            ExportFormat::Csv => self.inventory("csv", global, output),
+            ExportFormat::Turtle => self.fetch_rdf_or_record(&client, OutputFormat::Turtle),
+            ExportFormat::RdfXml => self.fetch_rdf_or_record(&client, OutputFormat::RdfXml),
+            ExportFormat::JsonLd => self.fetch_rdf_or_record(&client, OutputFormat::JsonLd),
+            ExportFormat::NTriples => self.fetch_rdf_or_record(&client, OutputFormat::NTriples),
+            ExportFormat::Xlsx => self.fetch_inventory("xlsx", global, output),
+            ExportFormat::Csv => self.fetch_inventory("csv", global, output),
         }?;
-
-        let Some(path) = &self.output else {
-            return match body {
-                ExportBody::Download(rdf) => Ok(output.stream(rdf.body)?),
-                ExportBody::Record(bytes) => Ok(output.stream(bytes.as_slice())?),
-                ExportBody::Proof(json) => Ok(output.json(&json)?),
-            };
-        };
-
-        let written = match body {
-            ExportBody::Download(rdf) => {
-                let bar = match rdf.bytes {
-                    Some(bytes) => output.progress(bytes, "Exporting", true),
-                    None => output.spinner("Exporting"),
-                };
-                write(path, bar.wrap_read(rdf.body))?
-            }
-            ExportBody::Record(bytes) => write(path, bytes.as_slice())?,
-            ExportBody::Proof(json) => write(path, json.as_bytes())?,
-        };
-        output.say(&format!("{} written to {}", count(written, "byte", "bytes"), path.display()));
-        Ok(())
-    }
-
-    fn format(&self) -> ExportFormat {
-        let extension = self.output.as_deref().and_then(Path::extension);
-        let is_named =
-            |name: &str| extension.is_some_and(|extension| extension.eq_ignore_ascii_case(name));
-        let is_own = self.dataset.is_none() && self.agency.is_none();
-        match self.format {
-            Some(format) => format,
-            None if is_own && is_named("csv") => ExportFormat::Csv,
-            None if self.template || (is_own && is_named("xlsx")) => ExportFormat::Xlsx,
-            None => ExportFormat::Turtle,
+        match &self.output {
+            Some(path) => body.save_to(path, output),
+            None => Ok(body.print(output)?),
         }
     }
 
-    fn inventory(
+    fn format(&self) -> ExportFormat {
+        if let Some(format) = self.format {
+            return format;
+        }
+
+        let extension = self.output.as_deref().and_then(Path::extension).unwrap_or_default();
+        // Only the agency's own catalogue can be exported as a spreadsheet.
+        let is_own_catalogue = self.dataset.is_none() && self.agency.is_none();
+        let names_csv = is_own_catalogue && extension.eq_ignore_ascii_case("csv");
+        let names_xlsx = is_own_catalogue && extension.eq_ignore_ascii_case("xlsx");
+        if names_csv {
+            ExportFormat::Csv
+        } else if names_xlsx || self.template {
+            ExportFormat::Xlsx
+        } else {
+            ExportFormat::Turtle
+        }
+    }
+
+    fn fetch_inventory(
         &self,
         format: &str,
         global: &Global,
@@ -153,14 +142,18 @@ impl ExportArgs {
         Ok(ExportBody::Download(Rdf { body, bytes: None }))
     }
 
-    fn body(&self, client: &Client, format: OutputFormat) -> Result<ExportBody, Error> {
+    fn fetch_rdf_or_record(
+        &self,
+        client: &Client,
+        format: OutputFormat,
+    ) -> Result<ExportBody, Error> {
         if self.template {
             return Err(Error::usage("the template is a spreadsheet, and has no RDF form")
                 .hint("use `--format xlsx` or `--format csv`"));
         }
         let Some(dataset) = &self.dataset else {
             let agency = match &self.agency {
-                Some(name) => lookup::agency(client, name)?,
+                Some(name) => lookup::resolve_agency(client, name)?,
                 None => client.status()?.value.agency,
             };
             return Ok(ExportBody::Download(client.catalogue_rdf(
@@ -186,7 +179,37 @@ enum ExportBody {
     Proof(String),
 }
 
-fn write(path: &Path, body: impl Read) -> Result<u64, Error> {
+impl ExportBody {
+    fn print(self, output: &mut Output) -> std::io::Result<()> {
+        match self {
+            Self::Download(rdf) => output.stream(rdf.body),
+            Self::Record(bytes) => output.stream(bytes.as_slice()),
+            Self::Proof(json) => output.json(&json),
+        }
+    }
+
+    fn save_to(self, path: &Path, output: &mut Output) -> Result<(), Error> {
+        let bytes_written = match self {
+            Self::Download(rdf) => {
+                let bar = match rdf.bytes {
+                    Some(bytes) => output.byte_progress(bytes, "Exporting"),
+                    None => output.spinner("Exporting"),
+                };
+                save(path, bar.wrap_read(rdf.body))?
+            }
+            Self::Record(bytes) => save(path, bytes.as_slice())?,
+            Self::Proof(json) => save(path, json.as_bytes())?,
+        };
+        output.say(&format!(
+            "{} written to {}",
+            count(bytes_written, "byte", "bytes"),
+            path.display()
+        ));
+        Ok(())
+    }
+}
+
+fn save(path: &Path, body: impl Read) -> Result<u64, Error> {
     let hint = "choose a path in an existing folder that you can write to";
     write_file(path, body).map_err(|error| Error::cannot_save(path, error, hint))
 }

@@ -292,73 +292,50 @@ struct MotionOptions {
 
 impl FederationArgs {
     pub(crate) fn run(self, global: &Global, output: &mut Output) -> Result<(), Error> {
-        let subcommand = self.subcommand.unwrap_or(FederationSubcommand::Show(ShowArgs {}));
         let council = || global.client().council();
-        // The subcommands that propose a motion share the last step, and all others return early.
-        let (motion, why) = match subcommand {
-            FederationSubcommand::Show(_) => return output.json_or(&council()?, show::overview),
-            FederationSubcommand::Motions(args) => return motions(&args, &council()?, output),
-            FederationSubcommand::Audit(AuditArgs { signed: false }) => {
-                let answer = council()?;
-                return output.json_or(&answer, |report, output| {
-                    show::audit(report, &answer.extension(), output)
-                });
-            }
-            FederationSubcommand::Audit(AuditArgs { signed: true }) => {
-                return Ok(output.json(&global.client().acts()?.json)?);
-            }
-            FederationSubcommand::Invite(args) => return args.run(global, output),
-            FederationSubcommand::Join(args) => return args.run(global, output),
-            FederationSubcommand::Found(args) => return args.run(global, output),
-            FederationSubcommand::Domain(args) => return args.run(global, output),
+        match self.subcommand.unwrap_or(FederationSubcommand::Show(ShowArgs {})) {
+            FederationSubcommand::Show(_) => output.json_or(&council()?, show::print_overview),
+            FederationSubcommand::Motions(args) => motions(&args, &council()?, output),
+            FederationSubcommand::Audit(args) => audit(&args, global, output),
+            FederationSubcommand::Invite(args) => args.run(global, output),
+            FederationSubcommand::Join(args) => args.run(global, output),
+            FederationSubcommand::Found(args) => args.run(global, output),
+            FederationSubcommand::Domain(args) => args.run(global, output),
             FederationSubcommand::Policy(_) => {
-                return output.json_or(&global.client().policy()?, policy::show);
+                output.json_or(&global.client().policy()?, policy::show)
             }
-            FederationSubcommand::Block(args) => return args.run(global, output),
-            FederationSubcommand::Unblock(args) => return args.run(global, output),
-            FederationSubcommand::Allow(args) => return args.run(global, output),
-            FederationSubcommand::Card(args) => return card(&args, global, output),
-            FederationSubcommand::Rotate(args) => return rotate(&args, global, output),
-            FederationSubcommand::Resign(args) => return resign(&args, global, output),
-            FederationSubcommand::Vote(args) => return vote(args, global, output),
+            FederationSubcommand::Block(args) => args.run(global, output),
+            FederationSubcommand::Unblock(args) => args.run(global, output),
+            FederationSubcommand::Allow(args) => args.run(global, output),
+            FederationSubcommand::Card(args) => card(&args, global, output),
+            FederationSubcommand::Rotate(args) => rotate(&args, global, output),
+            FederationSubcommand::Resign(args) => resign(&args, global, output),
+            FederationSubcommand::Vote(args) => vote(args, global, output),
             FederationSubcommand::Withdraw(WithdrawArgs { motion, token }) => {
-                return show_voted(
-                    &global.writing_client(&token, output).withdraw_motion(&motion)?,
-                    output,
-                );
+                let answer = global.writing_client(&token, output).withdraw_motion(&motion)?;
+                show_voted(&answer, output)
             }
-            FederationSubcommand::Admit(args) => return args.run(global, output),
-            FederationSubcommand::Expect(args) => return args.run(global, output),
-            FederationSubcommand::Refuse(RefuseArgs { agency, why }) => {
+            FederationSubcommand::Admit(args) => args.run(global, output),
+            FederationSubcommand::Expect(args) => args.run(global, output),
+            FederationSubcommand::Refuse(RefuseArgs { agency, why: options }) => {
                 let agency = resolve_agency(&global.client(), &agency)?;
-                (NewMotion::Refuse { agency, reason: why.reason.clone() }, why)
+                let motion = NewMotion::Refuse { agency, reason: options.reason.clone() };
+                options.propose(&motion, global, output)
             }
-            FederationSubcommand::Suspend(SuspendArgs { agency, why }) => {
+            FederationSubcommand::Suspend(SuspendArgs { agency, why: options }) => {
                 let agency = resolve_agency(&global.client(), &agency)?;
-                (NewMotion::Suspend { agency, reason: why.reason.clone() }, why)
+                let motion = NewMotion::Suspend { agency, reason: options.reason.clone() };
+                options.propose(&motion, global, output)
             }
-            FederationSubcommand::Revoke(RevokeArgs { agency, records, successor, why }) => {
-                let client = global.client();
-                let motion = NewMotion::Revoke {
-                    agency: resolve_agency(&client, &agency)?,
-                    disposition: match records {
-                        RecordDisposition::Keep => Disposition::Keep,
-                        RecordDisposition::Hide => Disposition::Hide,
-                        RecordDisposition::Purge => Disposition::Purge,
-                    },
-                    successor: successor.map(|text| resolve_agency(&client, &text)).transpose()?,
-                    reason: why.reason.clone(),
-                };
-                (motion, why)
-            }
-            FederationSubcommand::Quota(QuotaArgs { agency, records_max, why }) => {
+            FederationSubcommand::Revoke(args) => revoke(args, global, output),
+            FederationSubcommand::Quota(QuotaArgs { agency, records_max, why: options }) => {
                 let agency = resolve_agency(&global.client(), &agency)?;
-                (NewMotion::Quota { agency, records_max, reason: why.reason.clone() }, why)
+                let motion =
+                    NewMotion::Quota { agency, records_max, reason: options.reason.clone() };
+                options.propose(&motion, global, output)
             }
-            FederationSubcommand::Amend(args) => args.motion(&global.client())?,
-        };
-
-        why.propose(&motion, global, output)
+            FederationSubcommand::Amend(args) => args.run(global, output),
+        }
     }
 }
 
@@ -376,12 +353,14 @@ impl MotionOptions {
 }
 
 impl AmendArgs {
-    fn motion(self, client: &Client) -> Result<(NewMotion, MotionOptions), Error> {
-        let Self { seats, name, purpose, admit, revoke, amend, guests_read, force, why } = self;
+    fn run(self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        let Self { seats, name, purpose, admit, revoke, amend, guests_read, force, why: options } =
+            self;
+        let client = global.client();
         let seats: Vec<String> =
-            seats.iter().map(|text| resolve_agency(client, text)).collect::<Result<_, _>>()?;
+            seats.iter().map(|agency| resolve_agency(&client, agency)).collect::<Result<_, _>>()?;
         let motion = NewMotion::Amend {
-            seats: Some(seats).filter(|seats| !seats.is_empty()),
+            seats: if seats.is_empty() { None } else { Some(seats) },
             name,
             purpose,
             admit,
@@ -389,10 +368,34 @@ impl AmendArgs {
             amend,
             guests_read,
             anyway: force,
-            reason: why.reason.clone(),
+            reason: options.reason.clone(),
         };
-        Ok((motion, why))
+        options.propose(&motion, global, output)
     }
+}
+
+fn audit(args: &AuditArgs, global: &Global, output: &mut Output) -> Result<(), Error> {
+    if args.signed {
+        return Ok(output.json(&global.client().acts()?.json)?);
+    }
+    let answer = global.client().council()?;
+    output.json_or(&answer, |report, output| show::print_audit(report, &answer.extension(), output))
+}
+
+fn revoke(args: RevokeArgs, global: &Global, output: &mut Output) -> Result<(), Error> {
+    let RevokeArgs { agency, records, successor, why: options } = args;
+    let client = global.client();
+    let motion = NewMotion::Revoke {
+        agency: resolve_agency(&client, &agency)?,
+        disposition: match records {
+            RecordDisposition::Keep => Disposition::Keep,
+            RecordDisposition::Hide => Disposition::Hide,
+            RecordDisposition::Purge => Disposition::Purge,
+        },
+        successor: successor.map(|name| resolve_agency(&client, &name)).transpose()?,
+        reason: options.reason.clone(),
+    };
+    options.propose(&motion, global, output)
 }
 
 fn card(args: &CardArgs, global: &Global, output: &mut Output) -> Result<(), Error> {
@@ -402,17 +405,17 @@ fn card(args: &CardArgs, global: &Global, output: &mut Output) -> Result<(), Err
 
 fn rotate(args: &RotateArgs, global: &Global, output: &mut Output) -> Result<(), Error> {
     // An empty list removes the recovery keys, so a list is sent only if a flag asks for it.
-    let is_named = args.no_recovery_keys || !args.recovery_keys.is_empty();
-    let new = NewKey {
-        recovery_keys: is_named.then(|| args.recovery_keys.clone()),
+    let sets_recovery_keys = args.no_recovery_keys || !args.recovery_keys.is_empty();
+    let new_key = NewKey {
+        recovery_keys: sets_recovery_keys.then(|| args.recovery_keys.clone()),
         recovery_threshold: args.recovery_threshold,
     };
     let client = global.writing_client(&args.token, output);
-    let name = client.status()?.value.agency_name;
+    let agency_name = client.status()?.value.agency_name;
     let consequence =
         "replace your agency's signing key; new signatures by the old key will be rejected";
-    args.confirm.ask(&[consequence], Some(&name), output)?;
-    let answer = client.change_key(&new)?;
+    args.confirm.ask_to_type_name(&[consequence], &agency_name, output)?;
+    let answer = client.change_key(&new_key)?;
     if output.is_json() {
         return Ok(output.json(&answer.json)?);
     }
@@ -447,10 +450,14 @@ pub(super) fn foresee_resignation(
 
 fn resign(args: &ResignArgs, global: &Global, output: &mut Output) -> Result<(), Error> {
     let client = global.writing_client(&args.token, output);
-    let new = NewResignation { anyway: args.force };
-    let foreseen = foresee_resignation(&client, new, output)?;
-    args.confirm.ask(&show::leaving(&foreseen), Some(&foreseen.name), output)?;
-    let answer = client.resign(new)?;
+    let request = NewResignation { anyway: args.force };
+    let preview = foresee_resignation(&client, request, output)?;
+    args.confirm.ask_to_type_name(
+        &show::resignation_consequences(&preview),
+        &preview.name,
+        output,
+    )?;
+    let answer = client.resign(request)?;
     if output.is_json() {
         return Ok(output.json(&answer.json)?);
     }
@@ -466,15 +473,15 @@ fn vote(args: VoteArgs, global: &Global, output: &mut Output) -> Result<(), Erro
     let voted = client.vote(&vote)?;
     // A vote without a motion is a founder's signature of the first charter.
     if voted.value.motion.is_none() && !output.is_json() {
-        let all = "signed: all founders have now signed, and the federation is founded";
-        let some = "signed: the federation will be founded once all founders have signed";
-        return Ok(output.done(if voted.value.is_founded { all } else { some })?);
+        let founded = "signed: all founders have now signed, and the federation is founded";
+        let waiting = "signed: the federation will be founded once all founders have signed";
+        return Ok(output.done(if voted.value.is_founded { founded } else { waiting })?);
     }
     show_voted(&voted, output)
 }
 
 /// Returns the node's warnings about a motion.
-fn warnings(answer: &Answer<Voted>) -> Vec<String> {
+fn motion_warnings(answer: &Answer<Voted>) -> Vec<String> {
     let warnings = answer.extension::<MotionOutcomes>().warnings;
     let revokes =
         answer.value.motion.as_ref().is_some_and(|motion| motion.kind == MotionKind::Revoke);
@@ -483,11 +490,14 @@ fn warnings(answer: &Answer<Voted>) -> Vec<String> {
 }
 
 fn show_voted(answer: &Answer<Voted>, output: &mut Output) -> Result<(), Error> {
-    for warning in warnings(answer) {
+    for warning in motion_warnings(answer) {
         output.warning(&warning);
     }
     output.json_or(answer, |voted, output| {
-        voted.motion.iter().try_for_each(|motion| show::motion(motion, &answer.extension(), output))
+        voted
+            .motion
+            .iter()
+            .try_for_each(|motion| show::print_motion(motion, &answer.extension(), output))
     })
 }
 
@@ -497,12 +507,12 @@ fn motions(
     output: &mut Output,
 ) -> Result<(), Error> {
     output.json_or(answer, |report, output| match &args.motion {
-        Some(text) => show::details(report, text, &answer.extension(), output),
-        None => show::motions(report, args.all, &answer.extension(), output),
+        Some(text) => show::print_motion_by_prefix(report, text, &answer.extension(), output),
+        None => show::print_motions(report, args.all, &answer.extension(), output),
     })
 }
 
-fn read(path: &Path) -> Result<String, Error> {
+fn read_card(path: &Path) -> Result<String, Error> {
     fs::read_to_string(path).map_err(|error| Error::usage(format!("{}: {error}", path.display())))
 }
 
@@ -513,18 +523,18 @@ fn resolve_agency(client: &Client, text: &str) -> Result<String, Error> {
 
 fn resolve_among(known: Vec<(AgencyId, String)>, text: &str) -> Result<String, Error> {
     let similar = names::similar(text, known.iter().map(|(_, name)| (name.clone(), name.clone())));
-    match lookup::named(text, known).as_slice() {
+    match lookup::agencies_named(text, known).as_slice() {
         [(id, _)] => Ok(id.to_string()),
         [] => Err(Error::refused(format!("no member or applicant matches \"{text}\""))
             .hints(similar.iter().map(|name| format!("did you mean \"{}\"?", clean(name))))
             .hint("`dela federation` lists them with their ids")),
-        several => Err(lookup::ambiguous_agency(text, several)),
+        several => Err(lookup::ambiguous_agency_error(text, several)),
     }
 }
 
 /// Returns the members and applicants that match an id, an id prefix, a name or whole words of one.
 fn matching_agencies(client: &Client, text: &str) -> Result<Vec<(AgencyId, String)>, Error> {
-    Ok(lookup::named(text, known_agencies(client)?))
+    Ok(lookup::agencies_named(text, known_agencies(client)?))
 }
 
 fn known_agencies(client: &Client) -> Result<Vec<(AgencyId, String)>, Error> {

@@ -53,17 +53,56 @@ struct FileEdition<'a> {
 impl FilesArgs {
     pub(crate) fn run(mut self, global: &Global, output: &mut Output) -> Result<(), Error> {
         // The dataset may be given as the URL of a table's page, which also names the file.
-        self.name = self.name.or(self.dataset.take_file());
-        let lists_kept = self.kept || self.keep.is_some() || self.stop_keeping.is_some();
-        let client =
-            if lists_kept { global.writing_client(&self.token, output) } else { global.client() };
-        let dataset = if lists_kept {
-            self.dataset.resolve_own(&client)?
+        self.name = self.name.or(self.dataset.take_file_from_url());
+        let is_about_keeping = self.kept || self.keep.is_some() || self.stop_keeping.is_some();
+        if is_about_keeping {
+            self.list_kept(global, output)
         } else {
-            self.dataset.resolve(&client)?
-        };
+            self.list_all(global, output)
+        }
+    }
 
-        let mut files = client.dataset(&dataset)?.value.files;
+    fn list_all(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        let client = global.client();
+        let files = self.fetch_files(&client, &self.dataset.resolve(&client)?)?;
+        let editions = editions_of(&files);
+
+        if output.is_json() {
+            return print_json(&editions, output);
+        }
+        if files.is_empty() {
+            output.say("the dataset has no shared files; `dela show` lists its links");
+            return Ok(());
+        }
+        print_table(
+            &editions,
+            |edition| if edition.is_newest { "newest" } else { "earlier" },
+            output,
+        )
+    }
+
+    /// Lists the editions that are kept from expiring, after any change to them.
+    fn list_kept(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        let client = global.writing_client(&self.token, output);
+        let dataset = self.dataset.resolve_own(&client)?;
+        let files = self.fetch_files(&client, &dataset)?;
+        let kept = self.change_kept(&client, &dataset, &files)?;
+        let mut editions = editions_of(&files);
+        editions.retain(|listed| kept.contains(&(listed.name.to_owned(), listed.edition)));
+
+        if output.is_json() {
+            return print_json(&editions, output);
+        }
+        if editions.is_empty() {
+            output.say("no edition is kept from expiring");
+            return Ok(());
+        }
+        print_table(&editions, |_| "kept", output)
+    }
+
+    /// Returns the named file, or all files of the dataset.
+    fn fetch_files(&self, client: &Client, dataset: &str) -> Result<Vec<DataFile>, Error> {
+        let mut files = client.dataset(dataset)?.value.files;
         if let Some(name) = &self.name {
             files.retain(|file| file.name == *name);
             if files.is_empty() {
@@ -71,57 +110,7 @@ impl FilesArgs {
                 return Err(error.hint("omit the name to list all its files"));
             }
         }
-
-        let kept =
-            if lists_kept { Some(self.change_kept(&client, &dataset, &files)?) } else { None };
-        let editions = files.iter().flat_map(|file| {
-            file.editions.iter().enumerate().map(|(index, edition)| FileEdition {
-                name: &file.name,
-                edition: edition.file,
-                is_newest: index == 0,
-                issued_at: edition.issued_at,
-                bytes: edition.bytes,
-            })
-        });
-        let is_listed = |listed: &FileEdition<'_>| {
-            kept.as_ref()
-                .is_none_or(|kept| kept.contains(&(listed.name.to_owned(), listed.edition)))
-        };
-        let editions: Vec<_> = editions.filter(is_listed).collect();
-
-        if output.is_json() {
-            return Ok(output.json(&json!({ "files": editions }).to_string())?);
-        }
-        if lists_kept && editions.is_empty() {
-            output.say("no edition is kept from expiring");
-            return Ok(());
-        }
-        if files.is_empty() {
-            output.say("the dataset has no shared files; `dela show` lists its links");
-            return Ok(());
-        }
-        let mut table = Table::new([
-            Left("FILE"),
-            Left("STATE"),
-            Left("SHARED"),
-            Right("SIZE"),
-            Left("EDITION"),
-        ]);
-        for listed in editions {
-            let state = match (lists_kept, listed.is_newest) {
-                (true, _) => "kept",
-                (false, true) => "newest",
-                (false, false) => "earlier",
-            };
-            table.row([
-                listed.name.to_owned(),
-                state.to_owned(),
-                moment(listed.issued_at),
-                bytes(listed.bytes),
-                listed.edition.to_string(),
-            ]);
-        }
-        Ok(output.table(&table)?)
+        Ok(files)
     }
 
     /// Keeps an edition or stops keeping it, if that was requested. Returns the kept editions.
@@ -131,25 +120,67 @@ impl FilesArgs {
         dataset: &str,
         files: &[DataFile],
     ) -> Result<Vec<(String, FileId)>, Error> {
-        let answer = if let Some(named) = self.keep.as_ref().or(self.stop_keeping.as_ref()) {
-            let hash = named.among(files, self.name.as_deref())?;
-            let owners = files
-                .iter()
-                .filter(|file| file.editions.iter().any(|edition| edition.file == hash));
-            match owners.collect::<Vec<_>>().as_slice() {
-                [file] => client.keep_edition(dataset, &file.name, &hash, self.keep.is_some())?,
-                [] => {
-                    let error = Error::not_found(format!("there is no public edition {hash}"));
-                    return Err(error.hint("`dela files DATASET` lists the editions"));
-                }
-                _ => {
-                    let error = Error::usage("several files have this edition");
-                    return Err(error.hint("give the name of one after the dataset"));
-                }
+        let edition_to_change = self.keep.as_ref().or(self.stop_keeping.as_ref());
+        let answer = match edition_to_change {
+            Some(edition) => {
+                let hash = edition.resolve_among(files, self.name.as_deref())?;
+                let file = only_file_with_edition(files, hash)?;
+                let is_kept = self.keep.is_some();
+                client.keep_edition(dataset, &file.name, &hash, is_kept)?
             }
-        } else {
-            client.kept_editions(dataset)?
+            None => client.kept_editions(dataset)?,
         };
         Ok(answer.value.editions.into_iter().map(|kept| (kept.name, kept.edition)).collect())
     }
+}
+
+fn only_file_with_edition(files: &[DataFile], hash: FileId) -> Result<&DataFile, Error> {
+    let has_edition = |file: &&DataFile| file.editions.iter().any(|edition| edition.file == hash);
+    let matching: Vec<&DataFile> = files.iter().filter(has_edition).collect();
+    match matching.as_slice() {
+        [file] => Ok(file),
+        [] => Err(Error::not_found(format!("there is no public edition {hash}"))
+            .hint("`dela files DATASET` lists the editions")),
+        _ => Err(Error::usage("several files have this edition")
+            .hint("give the name of one after the dataset")),
+    }
+}
+
+fn editions_of(files: &[DataFile]) -> Vec<FileEdition<'_>> {
+    let mut editions = Vec::new();
+    for file in files {
+        for (index, edition) in file.editions.iter().enumerate() {
+            editions.push(FileEdition {
+                name: &file.name,
+                edition: edition.file,
+                is_newest: index == 0,
+                issued_at: edition.issued_at,
+                bytes: edition.bytes,
+            });
+        }
+    }
+    editions
+}
+
+fn print_json(editions: &[FileEdition<'_>], output: &mut Output) -> Result<(), Error> {
+    Ok(output.json(&json!({ "files": editions }).to_string())?)
+}
+
+fn print_table(
+    editions: &[FileEdition<'_>],
+    state_of: impl Fn(&FileEdition<'_>) -> &'static str,
+    output: &mut Output,
+) -> Result<(), Error> {
+    let mut table =
+        Table::new([Left("FILE"), Left("STATE"), Left("SHARED"), Right("SIZE"), Left("EDITION")]);
+    for listed in editions {
+        table.row([
+            listed.name.to_owned(),
+            state_of(listed).to_owned(),
+            moment(listed.issued_at),
+            bytes(listed.bytes),
+            listed.edition.to_string(),
+        ]);
+    }
+    Ok(output.table(&table)?)
 }

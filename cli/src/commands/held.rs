@@ -11,7 +11,7 @@ use super::trash::save_new;
 use crate::args::{Global, TokenArgs};
 use crate::client::{
     Answer, Client, GuardChange, HeldQuestion, TableNotices, WaitingEdition, WaitingEditions,
-    present,
+    build_query,
 };
 use crate::error::Error;
 use crate::lookup::DatasetName;
@@ -116,20 +116,7 @@ struct GuardArgs {
 
 impl HeldArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
-        let token = match &self.subcommand {
-            None => &self.token,
-            Some(
-                HeldSubcommand::List { token } | HeldSubcommand::Guard(GuardArgs { token, .. }),
-            ) => token,
-            Some(
-                HeldSubcommand::Show { edition, .. }
-                | HeldSubcommand::Discard(edition)
-                | HeldSubcommand::Save { edition, .. },
-            ) => &edition.token,
-            Some(HeldSubcommand::Accept(args)) => &args.edition.token,
-        };
-
-        let client = global.writing_client(token, output);
+        let client = global.writing_client(self.token_args(), output);
         match &self.subcommand {
             None | Some(HeldSubcommand::List { .. }) => {
                 output.json_or(&client.held(output.language())?, list)
@@ -142,10 +129,27 @@ impl HeldArgs {
             }
             Some(HeldSubcommand::Accept(args)) => args.run(&client, output),
             Some(HeldSubcommand::Discard(edition)) => {
-                let done = ["Deleted the held edition", "Went back to the earlier edition"];
-                decided(&client.discard_held(&edition.id)?, done, output)
+                let answer = client.discard_held(&edition.id)?;
+                let outcome = if answer.value.is_published {
+                    "Went back to the earlier edition"
+                } else {
+                    "Deleted the held edition"
+                };
+                print_decision(&answer, outcome, output)
             }
             Some(HeldSubcommand::Guard(args)) => args.run(&client, output),
+        }
+    }
+
+    fn token_args(&self) -> &TokenArgs {
+        let Some(subcommand) = &self.subcommand else { return &self.token };
+        match subcommand {
+            HeldSubcommand::List { token } => token,
+            HeldSubcommand::Guard(args) => &args.token,
+            HeldSubcommand::Accept(args) => &args.edition.token,
+            HeldSubcommand::Show { edition, .. }
+            | HeldSubcommand::Discard(edition)
+            | HeldSubcommand::Save { edition, .. } => &edition.token,
         }
     }
 }
@@ -177,23 +181,22 @@ fn list(held: &WaitingEditions, output: &mut Output) -> Result<(), Error> {
 
 /// Returns the flags that can answer a question, each with its meaning.
 fn possible_answers(question: &HeldQuestion) -> Vec<String> {
-    let about = &question.about;
+    let subject = &question.about;
     match question.parameter.as_str() {
         "replaces" => vec![
-            format!("--replaces {}, if it corrects that file", shell_word(about)),
+            format!("--replaces {}, if it corrects that file", shell_word(subject)),
             "--whole, if it has other rows for the same period".to_owned(),
         ],
         "whole" => {
-            vec![format!("--whole, if it has all of {about}; otherwise it is marked partial")]
+            vec![format!("--whole, if it has all of {subject}; otherwise it is marked partial")]
         }
         "period" => vec!["--period PERIOD, such as 2025-03".to_owned()],
         "last_row_is_total" => vec!["--last-row-is-total, to leave that row out".to_owned()],
+        // Any other question is whether the subject is a new name for a known column.
         _ => {
-            let rename = |known: &String| {
-                let names = shell_word(&format!("{known}={about}"));
-                format!("--rename-column {names}, if they are the same column")
-            };
-            question.columns.iter().take(1).map(rename).collect()
+            let Some(known_column) = question.columns.first() else { return Vec::new() };
+            let renaming = shell_word(&format!("{known_column}={subject}"));
+            vec![format!("--rename-column {renaming}, if they are the same column")]
         }
     }
 }
@@ -201,30 +204,28 @@ fn possible_answers(question: &HeldQuestion) -> Vec<String> {
 impl AcceptArgs {
     fn run(&self, client: &Client, output: &mut Output) -> Result<(), Error> {
         let rules = self.rules.parameter()?;
-        let set = |is_set: bool| is_set.then_some("true");
-        let query = present(&[
-            ("anyway", set(self.force)),
+        let query = build_query(&[
+            ("anyway", self.force.then_some("true")),
             ("redact", rules.as_deref()),
             ("replaces", self.replaces.as_deref()),
             ("period", self.period.as_deref()),
-            ("whole", set(self.whole)),
-            ("last_row_is_total", set(self.last_row_is_total)),
+            ("whole", self.whole.then_some("true")),
+            ("last_row_is_total", self.last_row_is_total.then_some("true")),
         ]);
         let answer = client.accept_held(&self.edition.id, &query)?;
-        decided(&answer, ["Published the held edition", "Kept the new edition"], output)?;
+        let accepted = &answer.value;
+        let outcome = if accepted.is_published {
+            "Kept the new edition"
+        } else {
+            "Published the held edition"
+        };
+        print_decision(&answer, outcome, output)?;
 
-        // Accepting a restart holds the period that it closes.
-        let WaitingEdition { dataset, name, broken_rules, .. } = &answer.value;
-        if !output.is_json() && broken_rules.iter().any(|rule| rule == "rows" || rule == "period") {
-            for other in client.held(output.language())?.value.editions {
-                if other.dataset == *dataset && other.closed_file.as_ref() == Some(name) {
-                    let id = clean(&other.id);
-                    let name = clean(&other.name);
-                    output.suggest(&format!(
-                        "the closed period is kept as {name}; `dela held accept {id}` adds it to the table"
-                    ));
-                }
-            }
+        // When a file starts again with a new period, the node holds the period that has closed.
+        let may_close_period =
+            accepted.broken_rules.iter().any(|rule| rule == "rows" || rule == "period");
+        if may_close_period && !output.is_json() {
+            suggest_accepting_closed_period(client, accepted, output)?;
         }
         Ok(())
     }
@@ -238,25 +239,44 @@ fn show(client: &Client, id: &str, rules: &RuleArgs, output: &mut Output) -> Res
     let notices: TableNotices = answer.extension();
     let held = answer.value;
     output.line(&format!("Held edition of {}:", clean(&held.name)))?;
-    tables::outlines(&held.edition, held.no_table.as_deref(), output)?;
-    redact::show(&notices.redaction, output)?;
+    tables::print_outlines_or_reason(&held.edition, held.no_table.as_deref(), output)?;
+    redact::show_rules(&notices.redaction, output)?;
     if let Some(difference) = &notices.difference {
-        tables::difference(difference, output)?;
+        tables::print_difference(difference, output)?;
     }
-    tables::warn(&held.warnings, output);
+    tables::print_warnings(&held.warnings, output);
     Ok(())
 }
 
 /// Prints the result of a decision, with the message for a held edition or for a published one.
-fn decided(
-    answer: &Answer<WaitingEdition>,
-    [held, published]: [&str; 2],
+fn suggest_accepting_closed_period(
+    client: &Client,
+    accepted: &WaitingEdition,
     output: &mut Output,
 ) -> Result<(), Error> {
-    let done = if answer.value.is_published { published } else { held };
-    output.json_or_done(&answer.json, &format!("{done} of {}", clean(&answer.value.name)))?;
-    if answer.value.closed_file.is_some() {
-        let dataset = answer.value.dataset.short();
+    for held in client.held(output.language())?.value.editions {
+        let is_its_closed_period =
+            held.dataset == accepted.dataset && held.closed_file.as_ref() == Some(&accepted.name);
+        if is_its_closed_period {
+            let id = clean(&held.id);
+            let name = clean(&held.name);
+            output.suggest(&format!(
+                "the closed period is kept as {name}; `dela held accept {id}` adds it to the table"
+            ));
+        }
+    }
+    Ok(())
+}
+
+fn print_decision(
+    answer: &Answer<WaitingEdition>,
+    outcome: &str,
+    output: &mut Output,
+) -> Result<(), Error> {
+    let edition = &answer.value;
+    output.json_or_done(&answer.json, &format!("{outcome} of {}", clean(&edition.name)))?;
+    if edition.closed_file.is_some() {
+        let dataset = edition.dataset.short();
         output.suggest(&format!(
             "`dela held guard {dataset} --closed-periods publish` or `discard` answers for later periods"
         ));

@@ -4,6 +4,7 @@ use clap::Args;
 use dela_protocol::api::{HiddenEntry, HiddenList};
 
 use crate::args::{Global, TokenArgs};
+use crate::client::Client;
 use crate::error::Error;
 use crate::lookup::DatasetName;
 use crate::output::{Cut, Left, Output, Table, clean, moment};
@@ -36,26 +37,17 @@ impl HideArgs {
         };
 
         let client = global.writing_client(&self.token, output);
-        let name = &match dataset {
+        let id_or_iri = match dataset {
             // A search does not find a hidden dataset.
-            DatasetName::Title(title) if self.undo => {
-                let mut hidden = client.hidden()?.value.hidden;
-                hidden.retain(|entry| entry.title == *title);
-                let [only] = hidden.as_slice() else {
-                    let message = format!("{} hidden datasets have that title", hidden.len());
-                    return Err(Error::refused(message).hint("`dela hide` lists their ids"));
-                };
-                only.id.to_string()
-            }
+            DatasetName::Title(title) if self.undo => find_hidden_by_title(&client, title)?,
             other => other.id_or_iri(&client)?,
         };
-
         let answer = match &self.reason {
-            Some(reason) => client.hide(name, reason)?,
-            None => client.show_again(name)?,
+            Some(reason) => client.hide(&id_or_iri, reason)?,
+            None => client.show_again(&id_or_iri)?,
         };
 
-        let title = named(&answer.value);
+        let title = title_or_iri(&answer.value);
         let message = if self.undo {
             format!("this node shows \"{title}\" again")
         } else {
@@ -72,11 +64,22 @@ fn list(list: &HiddenList, output: &mut Output) -> Result<(), Error> {
     }
     let mut table = Table::new([Left("ID"), Cut("TITLE"), Left("HIDDEN"), Cut("REASON")]);
     for entry in &list.hidden {
-        table.row([entry.id.short(), named(entry), moment(entry.at), entry.reason.clone()]);
+        table.row([entry.id.short(), title_or_iri(entry), moment(entry.at), entry.reason.clone()]);
     }
     Ok(output.table(&table)?)
 }
 
-fn named(entry: &HiddenEntry) -> String {
+fn title_or_iri(entry: &HiddenEntry) -> String {
     clean(if entry.title.is_empty() { &entry.iri } else { &entry.title }).into_owned()
+}
+
+/// Returns the id of the one hidden dataset with a title.
+fn find_hidden_by_title(client: &Client, title: &str) -> Result<String, Error> {
+    let mut hidden = client.hidden()?.value.hidden;
+    hidden.retain(|entry| entry.title == title);
+    let [only] = hidden.as_slice() else {
+        let message = format!("{} hidden datasets have that title", hidden.len());
+        return Err(Error::refused(message).hint("`dela hide` lists their ids"));
+    };
+    Ok(only.id.to_string())
 }

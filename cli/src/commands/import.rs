@@ -1,10 +1,10 @@
 //! `dela import`: replaces the agency's catalogue with the contents of a file or URL.
 
 use clap::Args;
-use dela_protocol::api::{ChangeKind, DatasetFiles, Extended, ImportFiles, ImportReport};
+use dela_protocol::api::{ChangeKind, DatasetFiles, ImportFiles, ImportReport};
 
 use crate::args::{Global, TokenArgs};
-use crate::client::{ImportOptions, Withdrawing};
+use crate::client::{Answer, Client, ImportOptions, Withdrawing};
 use crate::error::Error;
 use crate::format::InputFormat;
 use crate::lookup;
@@ -67,70 +67,89 @@ pub(super) fn parse_base(text: &str) -> Result<String, String> {
 
 impl ImportArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        let (input_name, answer) = self.import(global, output)?;
+        if output.is_json() {
+            return Ok(output.json(&answer.json)?);
+        }
+
+        let is_replicated = are_own_records_accepted(&global.client());
+        let files: ImportFiles = answer.extension();
+        let mut report = answer.value;
+        // These are shown in full from `files`.
+        report
+            .warnings
+            .retain(|warning| !["kept-for-files", "files-trashed"].contains(&&*warning.rule));
+
+        show(&input_name, &report, &files, output)?;
+        let has_only_imported_entries = !self.add_only && files.kept_for_files.is_empty();
+        suggest_next_steps(&report, is_replicated, has_only_imported_entries, output);
+        super::status::warn_of_alerts(global, output);
+        Ok(())
+    }
+
+    /// Imports the file or the URL, and returns its name for messages with the node's report.
+    fn import(
+        &self,
+        global: &Global,
+        output: &mut Output,
+    ) -> Result<(String, Answer<ImportReport>), Error> {
         let options = ImportOptions {
             dry_run: self.dry_run,
             allow_shrink: self.allow_shrink,
             strict: self.strict,
             language: output.request_language(),
         };
-        let withdrawing = match (self.add_only, self.withdraw_files) {
-            (true, _) => Withdrawing::Nothing,
-            (false, false) => Withdrawing::WithoutFiles,
-            (false, true) => Withdrawing::All,
-        };
-
+        let withdrawing = self.withdrawing();
         let base = self.base.as_deref();
-        let (name, answer) = if let Some(address) = source::address(&self.file) {
+
+        if let Some(url) = source::as_web_url(&self.file) {
             source::reject_file_flags(self.format, base)?;
             let client = global.writing_client(&self.token, output);
-            let answer = output.with_spinner(&format!("The node is fetching {address}"), || {
-                client.import_from_with(address, options, withdrawing)
-            });
-            let answer = answer.map_err(|error| Error::from(error).in_file(address));
-            (address.to_owned(), answer?)
-        } else {
-            let source = Source::read(&self.file)?;
-            let client = global.writing_client(&self.token, output);
-            let answer = source.send(output, self.format, base, |upload| {
-                client.import_with(upload, options, withdrawing)
-            })?;
-            (source.name, answer)
-        };
-
-        if output.is_json() {
-            return Ok(output.json(&answer.json)?);
+            let answer = output
+                .with_spinner(&format!("The node is fetching {url}"), || {
+                    client.import_from_with(url, options, withdrawing)
+                })
+                .map_err(|error| Error::from(error).in_file(url))?;
+            return Ok((url.to_owned(), answer));
         }
 
-        let council = global.client().council().map(|answer| answer.value);
-        let is_replicated =
-            council.map_or(true, |council| council.is_open || council.own.is_member);
-        let mut report =
-            Extended::<_, ImportFiles> { more: answer.extension(), base: answer.value };
+        let source = Source::read(&self.file)?;
+        let client = global.writing_client(&self.token, output);
+        let answer = source.send(output, self.format, base, |upload| {
+            client.import_with(upload, options, withdrawing)
+        })?;
+        Ok((source.name, answer))
+    }
 
-        // These are shown in full from their own fields.
-        report
-            .base
-            .warnings
-            .retain(|found| !["kept-for-files", "files-trashed"].contains(&&*found.rule));
-        let is_equal = !self.add_only && report.more.kept_for_files.is_empty();
-        show(&name, &report, is_replicated, is_equal, output)?;
-        super::status::warn_of_alerts(global, output);
-        Ok(())
+    const fn withdrawing(&self) -> Withdrawing {
+        if self.add_only {
+            Withdrawing::Nothing
+        } else if self.withdraw_files {
+            Withdrawing::All
+        } else {
+            Withdrawing::WithoutFiles
+        }
     }
 }
 
-/// Prints an import report. `is_replicated` is whether other nodes accept the agency's records, and
-/// `is_equal` whether the catalogue has only the file's entries after the import.
+/// Returns whether other nodes accept the agency's records, and assumes so if that is unknown.
+fn are_own_records_accepted(client: &Client) -> bool {
+    let Ok(council) = client.council() else { return true };
+    council.value.is_open || council.value.own.is_member
+}
+
+const fn change_count(report: &ImportReport) -> u64 {
+    report.created + report.changed + report.withdrawn
+}
+
 fn show(
     name: &str,
-    report: &Extended<ImportReport, ImportFiles>,
-    is_replicated: bool,
-    is_equal: bool,
+    report: &ImportReport,
+    files: &ImportFiles,
     output: &mut Output,
 ) -> Result<(), Error> {
     let datasets = count(report.datasets, "dataset", "datasets");
-    let changes = report.created + report.changed + report.withdrawn;
-    match (report.dry_run, changes) {
+    match (report.dry_run, change_count(report)) {
         (true, 0) => output.done(&format!("{name} has {datasets}, and nothing would change"))?,
         (true, _) => {
             output.heading(&format!("{name} has {datasets}; dry run, so nothing was changed"))?;
@@ -140,42 +159,49 @@ fn show(
     }
 
     show_counts([report.created, report.changed, report.withdrawn, report.unchanged], output)?;
-    let read = [
+    let other_entries = [
         count(report.distributions, "distribution", "distributions"),
         count(report.data_services, "data service", "data services"),
         count(report.dataset_series, "series", "series"),
         count(report.catalogues, "catalogue", "catalogues"),
     ];
-    output.field("including", &read.join(", "))?;
+    output.field("including", &other_entries.join(", "))?;
     let triples = count(report.triples, "triple", "triples");
     output.field("parsed", &format!("{triples} as {}", report.format))?;
 
     if report.dry_run {
         show_changes(report, output)?;
     }
-    show_trashed(&report.more, report.dry_run, output)?;
-    show_kept(&report.more, output)?;
+    show_trashed(files, report.dry_run, output)?;
+    show_kept(files, output)?;
     show_not_carried(report, output)?;
-    show_warnings(name, report, output)?;
+    show_warnings(name, report, output)
+}
 
-    let is_refused = report.dry_run && report.warnings.iter().any(|found| found.rule == "shrink");
-    output.suggest(match (report.dry_run, changes) {
-        _ if is_refused => {
-            "this import would be refused without `--allow-shrink`; check that the file is \
-             complete"
-        }
-        (true, 1..) => "repeat the command without `--dry-run` to publish",
-        (false, 1..) if !is_replicated => {
-            "other nodes do not accept records from your agency at present; `dela federation` \
-             shows why"
-        }
-        (false, 1..) => {
-            "`dela search` will find the datasets on this node within a second, and on other nodes \
-             within seconds"
-        }
-        (_, 0) if !is_equal => "everything in the file is published",
-        (_, 0) => "your agency's catalogue already matches the file",
-    });
+fn suggest_next_steps(
+    report: &ImportReport,
+    is_replicated: bool,
+    has_only_imported_entries: bool,
+    output: &mut Output,
+) {
+    let shrinks_too_much = report.warnings.iter().any(|warning| warning.rule == "shrink");
+    let is_unchanged = change_count(report) == 0;
+    let next_step = if report.dry_run && shrinks_too_much {
+        "this import would be refused without `--allow-shrink`; check that the file is complete"
+    } else if is_unchanged && has_only_imported_entries {
+        "your agency's catalogue already matches the file"
+    } else if is_unchanged {
+        "everything in the file is published"
+    } else if report.dry_run {
+        "repeat the command without `--dry-run` to publish"
+    } else if is_replicated {
+        "`dela search` will find the datasets on this node within a second, and on other nodes \
+         within seconds"
+    } else {
+        "other nodes do not accept records from your agency at present; `dela federation` shows why"
+    };
+    output.suggest(next_step);
+
     if report.unread_links > 0 && !report.dry_run {
         let links = count(report.unread_links, "link leads", "links lead");
         output.suggest(&format!(
@@ -183,7 +209,6 @@ fn show(
              contents"
         ));
     }
-    Ok(())
 }
 
 /// Prints the numbers of created, changed, withdrawn and unchanged records.
@@ -199,12 +224,12 @@ fn show_warnings(name: &str, report: &ImportReport, output: &mut Output) -> Resu
     output.line("")?;
     let findings = count(report.warnings.len() as u64, "finding", "findings");
     output.heading(&format!("{findings} to fix"))?;
-    // Each column that is not imported is named.
-    let columns =
+    // The limit is raised, so that each column that is not imported is named.
+    let unknown_columns =
         report.warnings.iter().filter(|warning| warning.rule == "inventory-unknown-column");
-    let shown = WARNINGS_SHOWN_MAX + columns.count();
-    source::findings(output, name, &report.warnings, shown, Verdict::Accepted)?;
-    if report.warnings.len() > shown {
+    let shown_max = WARNINGS_SHOWN_MAX + unknown_columns.count();
+    source::print_findings(output, name, &report.warnings, shown_max, Verdict::Accepted)?;
+    if report.warnings.len() > shown_max {
         output.suggest(&format!("`dela check {name}` lists all findings"));
     }
     Ok(())
@@ -217,16 +242,17 @@ fn show_changes(report: &ImportReport, output: &mut Output) -> Result<(), Error>
     output.line("")?;
     output.heading("Planned changes")?;
     for change in report.changes.iter().take(CHANGES_SHOWN_MAX) {
-        let what = match change.change {
+        let verb = match change.change {
             ChangeKind::Created => "create",
             ChangeKind::Changed => "change",
             ChangeKind::Withdrawn => "withdraw",
         };
-        let what = output.label(change, "change", what);
+        let verb = output.enum_label(change, "change", verb);
         let title = if change.title.is_empty() { &change.iri } else { &change.title };
-        output.line(&format!("  {what:<9} {}  {}", change.id.short(), clean(title)))?;
+        output.line(&format!("  {verb:<9} {}  {}", change.id.short(), clean(title)))?;
     }
-    let total = report.created + report.changed + report.withdrawn;
+
+    let total = change_count(report);
     let shown = u64::try_from(report.changes.len().min(CHANGES_SHOWN_MAX)).unwrap_or(u64::MAX);
     if total > shown {
         output.line(&format!(
@@ -238,7 +264,7 @@ fn show_changes(report: &ImportReport, output: &mut Output) -> Result<(), Error>
 }
 
 /// Formats a dataset and its file names as one line.
-fn with_files(dataset: &DatasetFiles) -> String {
+fn line_with_files(dataset: &DatasetFiles) -> String {
     let title = clean(&dataset.title);
     let files = dataset.files.join(", ");
     format!("{}  {title}: {}", dataset.id.short(), clean(&files))
@@ -280,7 +306,7 @@ pub(super) fn show_files(
         output.line("")?;
         output.heading(heading)?;
     }
-    datasets.iter().try_for_each(|dataset| output.line(&format!("  {}", with_files(dataset))))
+    datasets.iter().try_for_each(|dataset| output.line(&format!("  {}", line_with_files(dataset))))
 }
 
 fn show_not_carried(report: &ImportReport, output: &mut Output) -> Result<(), Error> {

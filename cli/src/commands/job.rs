@@ -5,11 +5,11 @@ mod adding;
 use core::time::Duration;
 
 use clap::{Args, Subcommand};
-use dela_protocol::api::{Job, JobChange, JobList, JobLog, JobOutcome, JobState, NewJob};
+use dela_protocol::api::{Job, JobChange, JobList, JobLog, JobOutcome, JobRun, JobState, NewJob};
 
 use self::adding::{AddArgs, CopyArgs};
 use super::sources::parse_minutes;
-use crate::args::{Global, TokenArgs};
+use crate::args::{Global, TokenArgs, setting_from_flags};
 use crate::client::Client;
 use crate::error::Error;
 use crate::output::{Cut, Left, Output, Table, bytes, clean, count, moment, number};
@@ -97,12 +97,12 @@ impl JobArgs {
             }
         };
 
-        let old = |error| Error::or_too_old(error, "run jobs");
+        let explain_if_too_old = |error| Error::or_too_old(error, "run jobs");
         let (verb, answer) = match self.subcommand {
-            List(_) => return output.json_or(&client.jobs().map_err(old)?, list),
+            List(_) => return output.json_or(&client.jobs().map_err(explain_if_too_old)?, list),
             Log(job) => return output.json_or(&client.job_log(&job.id)?, log),
             Files(job) => return output.json_or(&client.job(&job.id)?, files),
-            Run { job, dry_run: false } => return run(&client, &job.id, output),
+            Run { job, dry_run: false } => return run_and_wait(&client, &job.id, output),
             Run { job, dry_run: true } => {
                 let definition = client.job(&job.id)?.value.definition;
                 return adding::dry_run(&client, &definition, &[], output);
@@ -112,7 +112,7 @@ impl JobArgs {
             Set { from, settings: Settings { query, every, at }, pause, resume, job } => {
                 let mut change = JobChange::default();
                 change.from = from;
-                change.is_paused = (pause || resume).then_some(pause);
+                change.is_paused = setting_from_flags(pause, resume);
                 change.query = query;
                 change.every_minutes = every;
                 change.at = at;
@@ -130,7 +130,7 @@ impl JobArgs {
 }
 
 /// Returns the state of a job, with the progress of its run.
-fn state(job: &Job) -> String {
+fn describe_state(job: &Job) -> String {
     let Some(progress) = &job.progress else { return clean(&job.state).into_owned() };
     match (progress.rows, progress.rows_total) {
         (0, _) => format!("running: {}", bytes(progress.bytes)),
@@ -139,13 +139,15 @@ fn state(job: &Job) -> String {
     }
 }
 
-fn run(client: &Client, id: &str, output: &mut Output) -> Result<(), Error> {
-    let before = client.job(id)?.value.last_run;
+fn run_and_wait(client: &Client, id: &str, output: &mut Output) -> Result<(), Error> {
+    const POLL_INTERVAL: Duration = Duration::from_millis(500);
+
+    let previous_run = client.job(id)?.value.last_run;
     let spinner = output.spinner("running");
     let mut answer = client.run_job(id)?;
     while answer.value.is(JobState::Running) {
-        spinner.set_message(state(&answer.value));
-        std::thread::sleep(Duration::from_millis(500));
+        spinner.set_message(describe_state(&answer.value));
+        std::thread::sleep(POLL_INTERVAL);
         answer = client.job(id)?;
     }
     spinner.finish_and_clear();
@@ -153,33 +155,39 @@ fn run(client: &Client, id: &str, output: &mut Output) -> Result<(), Error> {
     if output.is_json() {
         output.json(&answer.json)?;
     }
+    let job = &answer.value;
+    // If the last run is still the previous one, this run left no result.
+    let Some(run) = job.last_run.as_ref().filter(|run| Some(*run) != previous_run.as_ref()) else {
+        return Err(Error::refused("the run was cancelled"));
+    };
+    let success_message = describe_outcome(id, job, run)?;
+    if !output.is_json() {
+        output.done(&success_message)?;
+    }
+    Ok(())
+}
 
-    let file = clean(answer.value.label()).into_owned();
-    // If the last run is still the earlier one, this run left no result.
-    let run = answer.value.last_run.filter(|run| Some(run) != before.as_ref());
-    let run = run.ok_or_else(|| Error::refused("the run was cancelled"))?;
-    let is_every_file = answer.value.definition.is_every_file();
-    let why = clean(run.message.as_deref().unwrap_or_default());
-    let rows = run.rows.map_or_default(|rows| format!(" with {}", count(rows, "row", "rows")));
+/// Returns the message for a successful run, or the error for one that failed or was held.
+fn describe_outcome(id: &str, job: &Job, run: &JobRun) -> Result<String, Error> {
+    let file = clean(job.label());
+    let is_every_file = job.definition.is_every_file();
+    let details = clean(run.message.as_deref().unwrap_or_default());
+    let with_rows = run.rows.map_or_default(|rows| format!(" with {}", count(rows, "row", "rows")));
+    let failure = |message: String| Error::refused(message).hints(run.hint.clone());
 
     match run.known_outcome() {
-        Some(JobOutcome::Published | JobOutcome::Unchanged) if output.is_json() => Ok(()),
         Some(JobOutcome::Published) if is_every_file => {
-            Ok(output.done(&format!("Published {why}{rows}"))?)
+            Ok(format!("Published {details}{with_rows}"))
         }
+        Some(JobOutcome::Published) => Ok(format!("Published {file}{with_rows}")),
+        Some(JobOutcome::Unchanged) => Ok(format!("{file} is up to date")),
         Some(JobOutcome::Held | JobOutcome::Failed) if is_every_file => {
-            let error = Error::refused(format!("not every file was published: {why}"));
-            Err(error
-                .hints(run.hint)
-                .hint(format!("`dela job files {}` lists all files", clean(id))))
+            let error = failure(format!("not every file was published: {details}"));
+            Err(error.hint(format!("`dela job files {}` lists all files", clean(id))))
         }
-        Some(JobOutcome::Published) => Ok(output.done(&format!("Published {file}{rows}"))?),
-        Some(JobOutcome::Unchanged) => Ok(output.done(&format!("{file} is up to date"))?),
-        Some(JobOutcome::Held) => {
-            Err(Error::refused(format!("{file} is held for review: {why}")).hints(run.hint))
-        }
+        Some(JobOutcome::Held) => Err(failure(format!("{file} is held for review: {details}"))),
         Some(JobOutcome::Failed) | None => {
-            Err(Error::refused(format!("{file} was not updated: {why}")).hints(run.hint))
+            Err(failure(format!("{file} was not updated: {details}")))
         }
     }
 }
@@ -197,10 +205,18 @@ fn list(list: &JobList, output: &mut Output) -> Result<(), Error> {
     for job in &list.jobs {
         let NewJob { dataset, file, from, .. } = job.definition.clone();
         let file = job.published_as.clone().unwrap_or(file);
-        let next = job.next_at.map_or_default(moment);
+        let next_run = job.next_at.map_or_default(moment);
         // The first 10 characters are the date.
-        let changed = job.changed_at.map_or_default(|at| format!("{:.10}", moment(at)));
-        table.row([job.id.clone(), state(job), changed, next, format!("{dataset:.8}"), file, from]);
+        let changed_on = job.changed_at.map_or_default(|at| format!("{:.10}", moment(at)));
+        table.row([
+            job.id.clone(),
+            describe_state(job),
+            changed_on,
+            next_run,
+            format!("{dataset:.8}"),
+            file,
+            from,
+        ]);
     }
     if list.jobs.is_empty() {
         output.say("there are no jobs; `dela job add` adds one");

@@ -48,26 +48,32 @@ impl LeavePlan {
     fn fetch(
         client: &Client,
         council: &CouncilReport,
-        new: NewResignation,
+        request: NewResignation,
         output: &mut Output,
     ) -> Result<Self, Error> {
         // Preview the resignation first, so that a refusal comes before anything is withdrawn.
         let resignation = if has_membership(council) {
-            Some(super::federation::foresee_resignation(client, new, output)?)
+            Some(super::federation::foresee_resignation(client, request, output)?)
         } else {
             None
         };
+
         let sources = client.sources()?.value.sources;
-        let kept = sources.iter().map(|source| source.records);
-        let withdrawn = client.withdraw_all(true)?.value;
-        let specifications =
-            withdrawn.warnings.iter().filter(|warning| warning.rule == "specification-withdrawn");
+        let dry_run = true;
+        let preview = client.withdraw_all(dry_run)?.value;
+        // The preview leaves out the entries that a source manages.
+        let harvested_entries = sources.iter().map(|source| source.records).sum();
+        let specifications = preview
+            .warnings
+            .iter()
+            .filter(|warning| warning.rule == "specification-withdrawn")
+            .map(|warning| clean(&warning.message).into_owned())
+            .collect();
+
         Ok(Self {
             agency: client.status()?.value.agency_name,
-            entries: withdrawn.withdrawn.saturating_add(kept.sum()),
-            specifications: specifications
-                .map(|warning| clean(&warning.message).into_owned())
-                .collect(),
+            entries: preview.withdrawn.saturating_add(harvested_entries),
+            specifications,
             sources,
             resignation,
         })
@@ -88,7 +94,7 @@ impl LeavePlan {
             lines.push(format!("{} removed", count(sources, "source is", "sources are")));
         }
         match &self.resignation {
-            Some(resignation) => lines.extend(show::leaving(resignation)),
+            Some(resignation) => lines.extend(show::resignation_consequences(resignation)),
             None => lines.push(format!("there is no membership of {federation} to resign")),
         }
         lines
@@ -110,36 +116,38 @@ fn has_membership(council: &CouncilReport) -> bool {
 impl LeaveArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.writing_client(&self.token, output);
-        let new = NewResignation { anyway: self.force };
+        let request = NewResignation { anyway: self.force };
         let council = client.council()?.value;
-        let plan = LeavePlan::fetch(&client, &council, new, output)?;
+        let plan = LeavePlan::fetch(&client, &council, request, output)?;
         let consequences = plan.consequences(&clean(&council.federation.name));
-        self.confirm.ask(&consequences, Some(&plan.agency), output)?;
+        self.confirm.ask_to_type_name(&consequences, &plan.agency, output)?;
 
         // Remove the sources first, or they would republish the withdrawn entries.
         for source in &plan.sources {
             client.remove_source(&source.id)?;
         }
-        let withdrawn = client.withdraw_all(false)?;
-        let resigned = if plan.resignation.is_some() { Some(client.resign(new)?) } else { None };
+        let dry_run = false;
+        let withdrawal = client.withdraw_all(dry_run)?;
+        let resignation =
+            if plan.resignation.is_some() { Some(client.resign(request)?) } else { None };
 
         if output.is_json() {
-            output.json_line(&withdrawn.json)?;
-            if let Some(resigned) = &resigned {
-                output.json_line(&resigned.json)?;
+            output.json_line(&withdrawal.json)?;
+            if let Some(resignation) = &resignation {
+                output.json_line(&resignation.json)?;
             }
             return Ok(());
         }
-        let entries = count(withdrawn.value.withdrawn, "entry", "entries");
+        let entries = count(withdrawal.value.withdrawn, "entry", "entries");
         output.done(&format!("{entries} withdrawn"))?;
         if !plan.specifications.is_empty() {
             let specifications =
                 count(plan.specifications.len() as u64, "specification", "specifications");
             output.done(&format!("{specifications} withdrawn"))?;
         }
-        if let Some(resigned) = &resigned {
-            output.done(&format!("{} is no longer a member", clean(&resigned.value.name)))?;
-            show::hint_seat_release(&resigned.value, output);
+        if let Some(resignation) = &resignation {
+            output.done(&format!("{} is no longer a member", clean(&resignation.value.name)))?;
+            show::hint_seat_release(&resignation.value, output);
         }
         show_remaining_data(&client, &council, output)
     }
@@ -151,28 +159,28 @@ fn show_remaining_data(
     council: &CouncilReport,
     output: &mut Output,
 ) -> Result<(), Error> {
-    let others = if council.is_open {
+    let at_other_nodes = if council.is_open {
         "the fact that the entries existed, when and why they were withdrawn, and daily entry \
          counts"
     } else {
         "daily entry counts, but none of the published records"
     };
     // The node's token file lies in its data folder.
-    let file = client.token_file().ok().map(|answer| answer.value.path);
-    let folder = file.as_deref().and_then(|file| Path::new(file).parent());
+    let token_file = client.token_file().ok().map(|answer| answer.value.path);
+    let folder = token_file.as_deref().and_then(|token_file| Path::new(token_file).parent());
     let folder = folder.map_or_else(
         || "its data folder".to_owned(),
         |folder| clean(&folder.display().to_string()).into_owned(),
     );
 
     output.heading("Remaining data")?;
-    output.field("other nodes", others)?;
+    output.field("other nodes", at_other_nodes)?;
     output.field(
         "elsewhere",
         "copies fetched by portals, harvesters and people; notify those you know of",
     )?;
-    let here = format!("keys, and uploaded files in the trash (`dela trash`), in {folder}");
-    output.field("this node", &here)?;
+    let at_this_node = format!("keys, and uploaded files in the trash (`dela trash`), in {folder}");
+    output.field("this node", &at_this_node)?;
 
     if client.peers()?.value.peers.is_empty() {
         output.warning("no other node is connected, so none has received the change yet");

@@ -7,7 +7,7 @@ use serde::Deserialize;
 
 use super::removal::{PausedArgs, ResumeArgs};
 use crate::args::{Global, TokenArgs};
-use crate::client::{Answer, Client};
+use crate::client::Client;
 use crate::error::Error;
 use crate::output::{Cut, Left, Output, Table, bytes, clean, count, moment, number, quota};
 
@@ -83,50 +83,29 @@ struct ClosedLink {
 
 impl LinksArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
-        let answer = match &self.subcommand {
-            None => return self.list(&global.writing_client(&self.token, output), output),
-            Some(LinksSubcommand::Paused(args)) => return args.run(global, output),
-            Some(LinksSubcommand::Resume(args)) => return args.run(global, output),
-            Some(LinksSubcommand::Fetch(args)) => {
-                let mut selection = LinkSelection::default();
-                selection.link.clone_from(&args.link);
-                global.writing_client(&args.token, output).fetch_links(&selection)?
-            }
+        match &self.subcommand {
+            None => self.list(&global.writing_client(&self.token, output), output),
+            Some(LinksSubcommand::Paused(args)) => args.run(global, output),
+            Some(LinksSubcommand::Resume(args)) => args.run(global, output),
+            Some(LinksSubcommand::Fetch(args)) => args.run(global, output),
             Some(LinksSubcommand::On(args)) => {
-                global.writing_client(&args.token, output).turn_links(true)?
+                let answer = global.writing_client(&args.token, output).turn_links(true)?;
+                output.json_or_done(&answer.json, "Link checking is on")?;
+                output.suggest("`dela links` shows the results; the first arrive within minutes");
+                Ok(())
             }
             Some(LinksSubcommand::Off(args)) => {
-                global.writing_client(&args.token, output).turn_links(false)?
-            }
-        };
-
-        if output.is_json() {
-            return Ok(output.json(&answer.json)?);
-        }
-        match &self.subcommand {
-            Some(LinksSubcommand::Fetch(_)) => {
-                output.done(&format!(
-                    "Fetching {}",
-                    count(answer.value.links.len() as u64, "link", "links")
-                ))?;
-                output.suggest("`dela links` shows the results");
-            }
-            Some(LinksSubcommand::On(_)) => {
-                output.done("Link checking is on")?;
-                output.suggest("`dela links` shows the results; the first arrive within minutes");
-            }
-            Some(LinksSubcommand::Off(_)) => {
-                output.done("Link checking is off")?;
+                let answer = global.writing_client(&args.token, output).turn_links(false)?;
+                output.json_or_done(&answer.json, "Link checking is off")?;
                 output.suggest("the files that it shared will move to the trash within a minute");
+                Ok(())
             }
-            None | Some(LinksSubcommand::Paused(_) | LinksSubcommand::Resume(_)) => {}
         }
-        Ok(())
     }
 
     fn list(&self, client: &Client, output: &mut Output) -> Result<(), Error> {
         let answer = if self.listed {
-            client.links_of(true, self.broken)?
+            client.links_of_listed_datasets(self.broken)?
         } else {
             client.links(self.broken)?
         };
@@ -136,11 +115,11 @@ impl LinksArgs {
 
         let LinkAdvice { closed_pxweb_links, listed_files } = answer.extension();
         if let Some(files) = listed_files {
-            self.show_with_listed(client, &answer, &files, output)?;
+            self.show_with_listed(client, &answer.value.links, &files, output)?;
         } else {
             show(&answer.value, self.broken, output)?;
         }
-        show_closed(&closed_pxweb_links, output);
+        warn_of_closed_pxweb_links(&closed_pxweb_links, output);
         Ok(())
     }
 
@@ -148,29 +127,44 @@ impl LinksArgs {
     fn show_with_listed(
         &self,
         client: &Client,
-        all: &Answer<LinkList>,
+        links: &[Link],
         files: &ListedFiles,
         output: &mut Output,
     ) -> Result<(), Error> {
-        let own = client.links_of(false, self.broken)?.value;
-        let is_complete =
-            self.listed || all.value.links.len() <= own.links.len() + LISTED_SHOWN_MAX;
+        let own = client.links_of_own_datasets(self.broken)?.value;
         if self.listed {
-            show_reasons(&all.value.links, output)?;
-        } else {
-            show_table(if is_complete { &all.value.links } else { &own.links }, output)?;
+            show_reasons(links, output)?;
+            show_listed_files(files, output);
+            return Ok(());
         }
-        if !self.listed && !own.is_on {
+
+        let has_too_many_listed = links.len() > own.links.len() + LISTED_SHOWN_MAX;
+        show_table(if has_too_many_listed { &own.links } else { links }, output)?;
+        if !own.is_on {
             output.say("link checking is off for your agency's own datasets");
-        } else if !self.listed && !own.links.is_empty() {
-            show_own(&own, self.broken, output);
+        } else if !own.links.is_empty() {
+            summarise_own_links(&own, self.broken, output);
         }
+
         show_listed_files(files, output);
-        if !self.listed && files.copied < files.links {
+        if files.copied < files.links {
             output.suggest("`dela links --listed` shows why a listed file is not copied");
-        } else if !is_complete {
+        } else if has_too_many_listed {
             output.suggest("`dela links --listed` shows the links of listed datasets");
         }
+        Ok(())
+    }
+}
+
+impl FetchArgs {
+    fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        let mut selection = LinkSelection::default();
+        selection.link.clone_from(&self.link);
+        let answer = global.writing_client(&self.token, output).fetch_links(&selection)?;
+
+        let links = count(answer.value.links.len() as u64, "link", "links");
+        output.json_or_done(&answer.json, &format!("Fetching {links}"))?;
+        output.suggest("`dela links` shows the results");
         Ok(())
     }
 }
@@ -178,11 +172,11 @@ impl LinksArgs {
 /// The most links of listed datasets that are shown among the agency's own.
 const LISTED_SHOWN_MAX: usize = 200;
 
-fn show(list: &LinkList, broken: bool, output: &mut Output) -> Result<(), Error> {
+fn show(list: &LinkList, only_broken: bool, output: &mut Output) -> Result<(), Error> {
     if list.is_on {
         show_table(&list.links, output)?;
     }
-    show_own(list, broken, output);
+    summarise_own_links(list, only_broken, output);
     Ok(())
 }
 
@@ -194,7 +188,7 @@ fn show_table(links: &[Link], output: &mut Output) -> Result<(), Error> {
     for link in links {
         let since = link.failing_since.or(link.shared_at);
         table.row([
-            output.label(link, "state", state(link.state)),
+            output.enum_label(link, "state", state_label(link.state)),
             since.map_or_else(String::new, moment),
             link.dataset.short(),
             link.address.clone(),
@@ -211,11 +205,11 @@ fn show_reasons(links: &[Link], output: &mut Output) -> Result<(), Error> {
             LinkState::Shared => "copied",
             LinkState::Failing => "broken",
             LinkState::Refused | LinkState::Sensitive => "not copied",
-            other => state(other),
+            other => state_label(other),
         };
         let reason = link.reason.clone().unwrap_or_default();
         table.row([
-            output.label(link, "state", status),
+            output.enum_label(link, "state", status),
             link.dataset.short(),
             link.address.clone(),
             reason,
@@ -225,36 +219,43 @@ fn show_reasons(links: &[Link], output: &mut Output) -> Result<(), Error> {
 }
 
 /// Sums up the links of the agency's own datasets.
-fn show_own(list: &LinkList, broken: bool, output: &mut Output) {
+fn summarise_own_links(list: &LinkList, only_broken: bool, output: &mut Output) {
     if !list.is_on {
         output.say("link checking is off");
         output.suggest("`dela links on` makes the node check the links and share the linked files");
     } else if list.links.is_empty() {
-        output.say(if broken { "there are no broken links" } else { "no links are known yet" });
+        output.say(if only_broken {
+            "there are no broken links"
+        } else {
+            "no links are known yet"
+        });
     } else {
-        if !broken {
+        if !only_broken {
             let shared = list.links.iter().filter(|link| link.file_name.is_some()).count();
             let shared = count(shared as u64, "file is", "files are");
             let used = bytes(list.bytes);
             let room = quota(list.bytes_max);
             output.say(&format!("{shared} shared, using {used} of {room}"));
         }
-        warn(&list.links, output);
+        warn_of_link_faults(&list.links, output);
     }
 }
 
 fn show_listed_files(files: &ListedFiles, output: &mut Output) {
-    let counts = [
+    let uncopied_counts = [
         (files.waiting, "waiting"),
         (files.broken, "broken"),
         (files.not_open, "without an open licence"),
         (files.no_room, "without room"),
         (files.not_copied, "not copied (web pages, or files that are too large or may be private)"),
     ];
-    let counts = counts.iter().filter(|(links, _)| *links > 0);
-    let others: String = counts
-        .flat_map(|(links, label)| [", ".to_owned(), number(*links), format!(" {label}")])
-        .collect();
+    let mut others = String::new();
+    for (links, reason) in uncopied_counts {
+        if links > 0 {
+            others.extend([", ", &number(links), " ", reason]);
+        }
+    }
+
     let links = count(files.links, "link", "links");
     output.say(&format!("listed datasets have {links}: {} copied{others}", number(files.copied)));
     output.say(&format!(
@@ -272,26 +273,28 @@ fn show_listed_files(files: &ListedFiles, output: &mut Output) {
 
 /// Reports PxWeb version 1 links that do not work, with their version 2 URLs in full. They go to
 /// stderr, so that stdout remains one table.
-fn show_closed(links: &[ClosedLink], output: &mut Output) {
+fn warn_of_closed_pxweb_links(links: &[ClosedLink], output: &mut Output) {
     for link in links.iter().take(WARNINGS_MAX) {
         let address = clean(&link.address);
         output.warning(&format!("{address} uses PxWeb version 1, which may have closed"));
         output.suggest(&match link.successor.as_deref().map(clean) {
-            Some(new) if link.is_verified => {
-                format!("replace it with {new}, which was verified to be the same table")
+            Some(successor) if link.is_verified => {
+                format!("replace it with {successor}, which was verified to be the same table")
             }
-            Some(new) => format!("{new} may be the same table, but is unverified; check it first"),
+            Some(successor) => {
+                format!("{successor} may be the same table, but is unverified; check it first")
+            }
             None => "the table was not found in version 2; ask the server's operator".to_owned(),
         });
     }
     if links.len() > WARNINGS_MAX {
-        let all = links.len();
-        output.suggest(&format!("`dela links --json` lists all {all} in `closed_pxweb_links`"));
+        let total = links.len();
+        output.suggest(&format!("`dela links --json` lists all {total} in `closed_pxweb_links`"));
     }
 }
 
 /// Prints the reasons for the first [`WARNINGS_MAX`] links that need attention, and hints.
-fn warn(links: &[Link], output: &mut Output) {
+fn warn_of_link_faults(links: &[Link], output: &mut Output) {
     let with_reasons = links.iter().filter_map(|link| Some((link, link.reason.as_ref()?)));
     for (link, reason) in with_reasons.take(WARNINGS_MAX) {
         if reason.contains(&link.address) {
@@ -311,7 +314,7 @@ fn warn(links: &[Link], output: &mut Output) {
 /// The most links that get a warning. `--json` has all the reasons.
 const WARNINGS_MAX: usize = 10;
 
-const fn state(state: LinkState) -> &'static str {
+const fn state_label(state: LinkState) -> &'static str {
     match state {
         LinkState::Gone => "broken",
         LinkState::Sensitive => "held back",

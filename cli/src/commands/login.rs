@@ -47,24 +47,29 @@ impl LoginArgs {
         let logins = logins()?;
         let node = self.url.unwrap_or_else(|| global.node.clone());
         let source = match self.file {
-            Some(file) => TokenSource { file: Some(file), ..TokenSource::default() },
+            Some(token_file) => TokenSource { file: Some(token_file), ..TokenSource::default() },
             None => TokenSource { token: Some(read_token(&node)?), ..TokenSource::default() },
         };
 
         let client = global.client_with_token(node.clone(), source, output);
-        let holder = describe_token(&client)?;
-        let file = logins.token_file(&node);
+        let holder_description = describe_token(&client)?;
+        let token_file = logins.token_file(&node);
         logins.save(&node, &client.secret()?).map_err(|error| {
             Error::cannot_save(
-                &file,
+                &token_file,
                 error,
                 "set XDG_CONFIG_HOME to a folder that you can write to",
             )
         })?;
 
-        let report = json!({ "node": node.to_string(), "token_file": file.to_string_lossy() });
-        output.json_or_done(&report.to_string(), &format!("Logged in to {node}{holder}"))?;
-        if std::env::var("DELA_NODE").is_ok_and(|named| named.parse().as_ref() != Ok(&node)) {
+        let report =
+            json!({ "node": node.to_string(), "token_file": token_file.to_string_lossy() });
+        output.json_or_done(
+            &report.to_string(),
+            &format!("Logged in to {node}{holder_description}"),
+        )?;
+        let is_other_node = |url: String| url.parse().as_ref() != Ok(&node);
+        if std::env::var("DELA_NODE").is_ok_and(is_other_node) {
             output.warning("DELA_NODE names another node, and takes precedence");
         }
         Ok(())
@@ -94,11 +99,11 @@ fn describe_token(client: &Client) -> Result<String, Error> {
         }
         answer => answer?.value,
     };
-    let right = match &token.scope.dataset {
+    let permission = match &token.scope.dataset {
         Some(dataset) => format!("uploads to {:.8}", clean(dataset)),
         None => token.role.to_string(),
     };
-    Ok(format!(" as {} ({right})", clean(&token.name)))
+    Ok(format!(" as {} ({permission})", clean(&token.name)))
 }
 
 impl LogoutArgs {

@@ -10,6 +10,7 @@ use dela_protocol::note::{Benefit, NoteKind, RequestState};
 use super::publish::parse_text;
 use super::withdraw::parse_reason;
 use crate::args::{Global, TokenArgs};
+use crate::client::Answer;
 use crate::error::Error;
 use crate::output::{Cut, Left, Output, Right, Table, clean, moment, number, title};
 
@@ -300,8 +301,8 @@ fn list(query: &[(&str, &str)], global: &Global, output: &mut Output) -> Result<
     for note in &notes {
         table.row([
             note.id.short(),
-            output.label(&note.note, "kind", note.note.kind.name()),
-            output.label(note, "state", note.state.map_or("", RequestState::name)),
+            output.enum_label(&note.note, "kind", note.note.kind.name()),
+            output.enum_label(note, "state", note.state.map_or("", RequestState::name)),
             number(note.answer_count),
             title(&note.note.title, output.languages(), &note.note.iri),
             note.agency_name.clone(),
@@ -319,7 +320,7 @@ fn show(view: &NoteView, output: &mut Output) -> Result<(), Error> {
     let NoteView { summary, answers, joined } = view;
     let note = &summary.note;
     output.heading(&clean(&title(&note.title, output.languages(), &note.iri)))?;
-    body(summary, output)?;
+    show_author_and_text(summary, output)?;
     for subject in &summary.subjects {
         output.field("about", &title(&subject.title, output.languages(), &subject.iri))?;
     }
@@ -330,7 +331,7 @@ fn show(view: &NoteView, output: &mut Output) -> Result<(), Error> {
     output.field("cost", note.cost.as_deref().unwrap_or_default())?;
     output.field("code", note.code_repository.as_deref().unwrap_or_default())?;
     let state = summary.state.map_or("", RequestState::name);
-    output.field("state", &output.label(summary, "state", state))?;
+    output.field("state", &output.enum_label(summary, "state", state))?;
 
     for (heading, notes) in [("Answers", answers), ("Also requested by", joined)] {
         if !notes.is_empty() {
@@ -338,9 +339,9 @@ fn show(view: &NoteView, output: &mut Output) -> Result<(), Error> {
             output.heading(heading)?;
         }
         for reply in notes {
-            body(reply, output)?;
+            show_author_and_text(reply, output)?;
             let state = reply.note.state.map_or("", RequestState::name);
-            output.field("state", &output.label(&reply.note, "state", state))?;
+            output.field("state", &output.enum_label(&reply.note, "state", state))?;
             for dataset in &reply.answered_with {
                 output.field("dataset", dataset.id.as_deref().unwrap_or(&dataset.iri))?;
             }
@@ -350,12 +351,12 @@ fn show(view: &NoteView, output: &mut Output) -> Result<(), Error> {
 }
 
 /// Prints a note's author, time and text.
-fn body(summary: &NoteSummary, output: &mut Output) -> Result<(), Error> {
-    let through = match &summary.note.creator {
+fn show_author_and_text(summary: &NoteSummary, output: &mut Output) -> Result<(), Error> {
+    let author = match &summary.note.creator {
         Some(creator) => format!("{creator}, through {}", summary.agency_name),
         None => summary.agency_name.clone(),
     };
-    output.field("from", &format!("{through}, {}", moment(summary.signed_at)))?;
+    output.field("from", &format!("{author}, {}", moment(summary.signed_at)))?;
     let text = title(&summary.note.text, output.languages(), "");
     if !text.is_empty() {
         output.prose(&clean(&text))?;
@@ -377,16 +378,19 @@ impl WriteArgs {
             licence: self.licence,
             ..NewNote::new(self.kind.to_api())
         };
-        send(&note, self.dry_run, &self.token, global, output)
+        let answer = global.writing_client(&self.token, output).write_note(&note, self.dry_run)?;
+        show_report(&answer, self.dry_run, output)
     }
 }
 
 /// Replaces the translations in the languages of `new`. A text without a language replaces the first.
 fn replace_texts(old: &mut Vec<Text>, new: Vec<Text>) {
     for text in new {
-        let is_meant = |one: &&mut Text| text.language.is_none() || one.language == text.language;
-        match old.iter_mut().find(is_meant) {
-            Some(one) => one.text = text.text,
+        let is_replaced = |translation: &&mut Text| {
+            text.language.is_none() || translation.language == text.language
+        };
+        match old.iter_mut().find(is_replaced) {
+            Some(translation) => translation.text = text.text,
             None => old.push(text),
         }
     }
@@ -395,14 +399,17 @@ fn replace_texts(old: &mut Vec<Text>, new: Vec<Text>) {
 impl EditArgs {
     fn run(self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.client();
-        let found = client.note(&self.note)?.value.summary;
-        if found.agency != client.status()?.value.agency {
-            return Err(Error::refused(clean(&format!("{} signed that note", found.agency_name)))
-                .hint("only that agency can change it; `dela note answer` replies to it"));
+        let existing = client.note(&self.note)?.value.summary;
+        if existing.agency != client.status()?.value.agency {
+            return Err(Error::refused(clean(&format!(
+                "{} signed that note",
+                existing.agency_name
+            )))
+            .hint("only that agency can change it; `dela note answer` replies to it"));
         }
 
-        let mut note = NewNote::from(found.note);
-        let before = note.clone();
+        let mut note = NewNote::from(existing.note);
+        let unedited = note.clone();
         replace_texts(&mut note.title, self.title);
         replace_texts(&mut note.text, self.text);
         if !self.page.is_empty() {
@@ -410,10 +417,10 @@ impl EditArgs {
         }
         note.cost = self.cost.or(note.cost);
         note.state = self.state.map(RequestStateArg::to_api).or(note.state);
-        if note == before {
+        if note == unedited {
             output.suggest("--title, --text, --page, --cost and --state change a note");
         }
-        send(&note, false, &self.token, global, output)
+        publish_note(&note, &self.token, global, output)
     }
 }
 
@@ -426,53 +433,69 @@ impl AnswerArgs {
             dataset: self.dataset,
             ..NewNote::new(NoteKind::Answer)
         };
-        send(&note, false, &self.token, global, output)
+        publish_note(&note, &self.token, global, output)
     }
 }
 
-fn send(
+fn publish_note(
     note: &NewNote,
-    dry_run: bool,
     token: &TokenArgs,
     global: &Global,
     output: &mut Output,
 ) -> Result<(), Error> {
+    let dry_run = false;
     let answer = global.writing_client(token, output).write_note(note, dry_run)?;
+    show_report(&answer, dry_run, output)
+}
+
+fn show_report(
+    answer: &Answer<NoteReport>,
+    dry_run: bool,
+    output: &mut Output,
+) -> Result<(), Error> {
     if output.is_json() {
         return Ok(output.json(&answer.json)?);
     }
-
-    let unknown_change = output.unknown(&answer.value, "change");
-    let warnings = answer.extension::<NoteWarnings>().warnings;
-    let NoteReport { id, note, change, similar, datasets } = answer.value;
-    for warning in &warnings {
+    for warning in answer.extension::<NoteWarnings>().warnings {
         output.warning(&clean(&format!("{}; {}", warning.message, warning.remedy)));
     }
 
+    let report = &answer.value;
     if dry_run {
         output.say("nothing was signed");
     } else {
-        let kind = output.label(&note, "kind", note.kind.name());
-        let name = title(&note.title, output.languages(), &kind);
-        let unknown = unknown_change.map(|change| format!("\"{}\": {change}", clean(&name)));
-        output.done(&unknown.unwrap_or_else(|| match change {
-            Some(ChangeKind::Changed) => format!("Updated \"{}\"", clean(&name)),
-            Some(_) => format!("Signed \"{}\"", clean(&name)),
-            None => format!("\"{}\" was already signed", clean(&name)),
-        }))?;
-        output.field("id", &id.to_string())?;
+        output.done(&describe_change(report, output))?;
+        output.field("id", &report.id.to_string())?;
     }
+    show_similar(report, output)
+}
 
-    if !similar.is_empty() || !datasets.is_empty() {
-        output.line("")?;
-        output.heading("Similar notes and datasets")?;
+fn describe_change(report: &NoteReport, output: &Output) -> String {
+    let kind = output.enum_label(&report.note, "kind", report.note.kind.name());
+    let title_or_kind = title(&report.note.title, output.languages(), &kind);
+    let name = clean(&title_or_kind);
+    if let Some(change) = output.unknown_variant(report, "change") {
+        return format!("\"{name}\": {change}");
     }
-    for one in &similar {
+    match report.change {
+        Some(ChangeKind::Changed) => format!("Updated \"{name}\""),
+        Some(_) => format!("Signed \"{name}\""),
+        None => format!("\"{name}\" was already signed"),
+    }
+}
+
+fn show_similar(report: &NoteReport, output: &mut Output) -> Result<(), Error> {
+    if report.similar.is_empty() && report.datasets.is_empty() {
+        return Ok(());
+    }
+    output.line("")?;
+    output.heading("Similar notes and datasets")?;
+    for NoteSummary { id, note, .. } in &report.similar {
+        output.field(&id.short(), &title(&note.title, output.languages(), &note.iri))?;
+    }
+    for dataset in &report.datasets {
         output
-            .field(&one.id.short(), &title(&one.note.title, output.languages(), &one.note.iri))?;
-    }
-    for one in &datasets {
-        output.field(&one.id.short(), &title(&one.title, output.languages(), &one.iri))?;
+            .field(&dataset.id.short(), &title(&dataset.title, output.languages(), &dataset.iri))?;
     }
     Ok(())
 }

@@ -7,7 +7,7 @@ use dela_protocol::api::{
 };
 
 use crate::args::{Global, TokenArgs};
-use crate::client::ClientError;
+use crate::client::{Client, ClientError};
 use crate::error::Error;
 use crate::output::{Cut, Output, Right, Table, clean, count, number};
 
@@ -93,7 +93,7 @@ enum OrganisationsSubcommand {
     },
 }
 
-fn explain(error: ClientError) -> Error {
+fn explain_if_too_old(error: ClientError) -> Error {
     Error::or_too_old(error, "list other organisations' data")
 }
 
@@ -101,64 +101,68 @@ impl OrganisationsArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         match self.subcommand.as_ref().unwrap_or(&OrganisationsSubcommand::List) {
             OrganisationsSubcommand::List => {
-                output.json_or(&global.client().organisations().map_err(explain)?, list)
+                output.json_or(&global.client().organisations().map_err(explain_if_too_old)?, list)
             }
             OrganisationsSubcommand::Merge { name, same_as, token } => {
-                set_alias(name, Some(same_as), (global, token), output)
+                set_alias(&global.writing_client(token, output), name, Some(same_as), output)
             }
             OrganisationsSubcommand::Split { name, token } => {
-                set_alias(name, None, (global, token), output)
+                let same_as = None;
+                set_alias(&global.writing_client(token, output), name, same_as, output)
             }
             OrganisationsSubcommand::Confirm { member, organisation, deny, token } => {
-                let mut answer = MemberConfirmation::default();
-                answer.member.clone_from(member);
-                answer.organisation.clone_from(organisation);
-                answer.deny = *deny;
-                let report = global.writing_client(token, output).confirm_member(&answer);
-                output.json_or(&report.map_err(explain)?, |report, output| {
-                    show_confirmation(report, *deny, output)
-                })
+                let mut request = MemberConfirmation::default();
+                request.member.clone_from(member);
+                request.organisation.clone_from(organisation);
+                request.deny = *deny;
+                let client = global.writing_client(token, output);
+                let answer = client.confirm_member(&request).map_err(explain_if_too_old)?;
+                output.json_or(&answer, |report, output| show_confirmation(report, *deny, output))
             }
             OrganisationsSubcommand::TakeOver { address, token } => {
                 let mut request = Takeover::default();
                 request.address.clone_from(address);
-                let report = global.writing_client(token, output).take_over(&request);
-                output.json_or(&report.map_err(explain)?, show_takeover)
+                let client = global.writing_client(token, output);
+                output.json_or(
+                    &client.take_over(&request).map_err(explain_if_too_old)?,
+                    show_takeover,
+                )
             }
             OrganisationsSubcommand::Exclude { organisation, token } => {
-                let mut request = OrganisationExclusion::default();
-                request.organisation.clone_from(organisation);
-                let client = global.writing_client(token, output);
-                let answer = client.exclude_organisation(&request).map_err(explain)?;
-                let OrganisationReport { organisation, withdrawn, also_listed_by, .. } =
-                    &answer.value;
-                let withdrawn = count(*withdrawn, "dataset", "datasets");
-                let message = format!("Stopped listing {organisation}, and withdrew {withdrawn}");
-                output.json_or_done(&answer.json, &clean(&message))?;
-                for lister in also_listed_by {
-                    output.warning(&clean(&format!(
-                        "{lister} still lists it, and decides that itself"
-                    )));
-                }
-                output.suggest("`dela sources set SOURCE --include NAME` lists it again");
-                Ok(())
+                exclude(&global.writing_client(token, output), organisation, output)
             }
         }
     }
 }
 
+fn exclude(client: &Client, organisation: &str, output: &mut Output) -> Result<(), Error> {
+    let mut request = OrganisationExclusion::default();
+    organisation.clone_into(&mut request.organisation);
+    let answer = client.exclude_organisation(&request).map_err(explain_if_too_old)?;
+
+    let report = &answer.value;
+    let withdrawn = count(report.withdrawn, "dataset", "datasets");
+    let message = format!("Stopped listing {}, and withdrew {withdrawn}", report.organisation);
+    output.json_or_done(&answer.json, &clean(&message))?;
+    for lister in &report.also_listed_by {
+        output.warning(&clean(&format!("{lister} still lists it, and decides that itself")));
+    }
+    output.suggest("`dela sources set SOURCE --include NAME` lists it again");
+    Ok(())
+}
+
 fn set_alias(
+    client: &Client,
     name: &str,
     same_as: Option<&String>,
-    (global, token): (&Global, &TokenArgs),
     output: &mut Output,
 ) -> Result<(), Error> {
     let mut alias = OrganisationAlias::default();
     name.clone_into(&mut alias.name);
     alias.same_as = same_as.cloned();
-    let answer = global.writing_client(token, output).set_alias(&alias).map_err(explain)?;
+    let answer = client.set_alias(&alias).map_err(explain_if_too_old)?;
     let message = match same_as {
-        Some(main) => format!("\"{name}\" now counts as \"{main}\""),
+        Some(main_name) => format!("\"{name}\" now counts as \"{main_name}\""),
         None => format!("\"{name}\" is an organisation of its own again"),
     };
     Ok(output.json_or_done(&answer.json, &clean(&message))?)
@@ -242,21 +246,25 @@ fn list(list: &OrganisationList, output: &mut Output) -> Result<(), Error> {
             Cut("LISTED BY"),
             Cut("CONTACT"),
         ]);
-        for one in &list.organisations {
+        for organisation in &list.organisations {
             table.row([
-                one.name.clone(),
-                number(one.datasets),
-                one.member.clone().unwrap_or_default(),
-                one.listed_by.join(", "),
-                one.email.clone().or_else(|| one.homepage.clone()).unwrap_or_default(),
+                organisation.name.clone(),
+                number(organisation.datasets),
+                organisation.member.clone().unwrap_or_default(),
+                organisation.listed_by.join(", "),
+                organisation
+                    .email
+                    .clone()
+                    .or_else(|| organisation.homepage.clone())
+                    .unwrap_or_default(),
             ]);
         }
         output.table(&table)?;
     }
 
     for OrganisationAlias { name, same_as, .. } in &list.aliases {
-        let main = same_as.as_deref().unwrap_or_default();
-        output.say(&clean(&format!("\"{name}\" counts as \"{main}\"")));
+        let main_name = same_as.as_deref().unwrap_or_default();
+        output.say(&clean(&format!("\"{name}\" counts as \"{main_name}\"")));
     }
     for MemberClaim { member, member_name, organisation, datasets, .. } in &list.claims {
         let datasets = count(*datasets, "dataset", "datasets");

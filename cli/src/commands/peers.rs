@@ -59,7 +59,7 @@ fn show_connected(list: &PeerList, roles: &NetworkRoles, output: &mut Output) ->
     if peers.is_empty() {
         output.say("no peer is connected");
         output.suggest(CONNECT_HINT);
-        return Ok(list_cut_off(cut_off, output)?);
+        return Ok(list_banned(cut_off, output)?);
     }
 
     let mut table = Table::new([
@@ -78,7 +78,7 @@ fn show_connected(list: &PeerList, roles: &NetworkRoles, output: &mut Output) ->
         Left("ROLE"),
     ]);
     for peer in peers {
-        let same = match peer.same_root {
+        let in_sync = match peer.same_root {
             Some(true) => "yes",
             Some(false) => "no",
             None => "unknown",
@@ -87,7 +87,7 @@ fn show_connected(list: &PeerList, roles: &NetworkRoles, output: &mut Output) ->
             peer.node.short(),
             peer.address.clone(),
             if peer.outbound { "us" } else { "them" }.to_owned(),
-            same.to_owned(),
+            in_sync.to_owned(),
             peer.reconciled_at.map_or_else(|| "not yet".to_owned(), moment),
             format!("{} ({})", number(peer.records_received), bytes(peer.bytes_received)),
             format!("{} ({})", number(peer.records_sent), bytes(peer.bytes_sent)),
@@ -114,19 +114,19 @@ fn show_connected(list: &PeerList, roles: &NetworkRoles, output: &mut Output) ->
             output.warning(&format!("{node} violated the protocol at {at}: {reason}"));
         }
     }
-    Ok(list_cut_off(cut_off, output)?)
+    Ok(list_banned(cut_off, output)?)
 }
 
 /// Lists the banned nodes, if there are any.
-fn list_cut_off(cut_off: &[CutOff], output: &mut Output) -> io::Result<()> {
+fn list_banned(cut_off: &[CutOff], output: &mut Output) -> io::Result<()> {
     if cut_off.is_empty() {
         return Ok(());
     }
     output.heading("Banned")?;
     let mut table = Table::new([Left("NODE"), Left("BANNED AT"), Cut("LAST STRIKE")]);
-    for one in cut_off {
-        let reason = one.strikes.last().map(|strike| strike.reason.clone());
-        table.row([one.node.short(), moment(one.at), reason.unwrap_or_default()]);
+    for banned in cut_off {
+        let reason = banned.strikes.last().map(|strike| strike.reason.clone());
+        table.row([banned.node.short(), moment(banned.at), reason.unwrap_or_default()]);
     }
     output.table(&table)
 }

@@ -7,10 +7,11 @@ use dela_protocol::api::{
 };
 use dela_protocol::dcat::Text;
 use distribution::{DistributionArgument, parse_distribution, parse_download, parse_url};
+use serde_json::{Map, Value};
 
 use super::spec::joining::JoiningArgs;
 use crate::args::{Global, TokenArgs};
-use crate::client::PublishOptions;
+use crate::client::{Answer, PublishOptions};
 use crate::error::Error;
 use crate::format::InputFormat;
 use crate::lookup;
@@ -99,43 +100,69 @@ pub(crate) struct PublishArgs {
 }
 
 impl PublishArgs {
-    pub(crate) fn run(mut self, global: &Global, output: &mut Output) -> Result<(), Error> {
+    pub(crate) fn run(self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        let is_described_by_flags = self.file.is_none();
         let options = PublishOptions { strict: self.strict, language: output.request_language() };
-        let has_flags = self.file.is_none();
-        let query = Vec::from_iter(self.dry_run.then_some(("dry_run", "true")));
-
-        let answer = if let Some(file) = self.file.take() {
-            let source = Source::read(&file)?;
-            let client = global.writing_client(&self.token, output);
-            match (self.format, new_dataset(&file, source.bytes())) {
-                (None, Some(json)) => client.publish_as(&json?, options, query)?,
-                _ => source.send(output, self.format, self.base.as_deref(), |upload| {
-                    client.publish_rdf_with(upload, options, query.clone())
-                })?,
-            }
-        } else {
-            if self.title.is_empty() || self.description.is_empty() {
-                return Err(Error::usage("a dataset needs at least a title and a description")
-                    .hint("`dela publish --title 'Badvatten@sv' --description 'Prover@sv'`")
-                    .hint("or pass a file that describes it: `dela publish FILE`"));
-            }
-            let distributions = self.distribution.iter().chain(&self.download);
-            for warning in distributions.filter_map(|argument| argument.warning.as_deref()) {
-                output.warning(warning);
-            }
-            let client = global.writing_client(&self.token, output);
-            let mut more = self.joining.details();
-            more.access_rights = self.access_rights.take();
-            more.frequency = self.frequency.take();
-            client.publish_as(&Extended { base: self.dataset(), more }, options, query)?
+        let answer = match &self.file {
+            Some(file) => self.publish_file(file, options, global, output)?,
+            None => self.publish_flags(options, global, output)?,
         };
 
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
-        show_described(&answer.value, &answer.extension(), has_flags, output)?;
+        show_described(&answer.value, &answer.extension(), is_described_by_flags, output)?;
         super::status::warn_of_alerts(global, output);
         Ok(())
+    }
+
+    fn publish_file(
+        &self,
+        file: &str,
+        options: PublishOptions,
+        global: &Global,
+        output: &mut Output,
+    ) -> Result<Answer<PublishReport>, Error> {
+        let source = Source::read(file)?;
+        let client = global.writing_client(&self.token, output);
+        if self.format.is_none()
+            && let Some(dataset) = parse_json_dataset(file, source.bytes())
+        {
+            return Ok(client.publish_as(&dataset?, options, self.dry_run_query())?);
+        }
+        source.send(output, self.format, self.base.as_deref(), |upload| {
+            client.publish_rdf_with(upload, options, self.dry_run_query())
+        })
+    }
+
+    fn publish_flags(
+        mut self,
+        options: PublishOptions,
+        global: &Global,
+        output: &mut Output,
+    ) -> Result<Answer<PublishReport>, Error> {
+        if self.title.is_empty() || self.description.is_empty() {
+            return Err(Error::usage("a dataset needs at least a title and a description")
+                .hint("`dela publish --title 'Badvatten@sv' --description 'Prover@sv'`")
+                .hint("or pass a file that describes it: `dela publish FILE`"));
+        }
+        for argument in self.distribution.iter().chain(&self.download) {
+            if let Some(warning) = &argument.warning {
+                output.warning(warning);
+            }
+        }
+
+        let client = global.writing_client(&self.token, output);
+        let query = self.dry_run_query();
+        let mut details = self.joining.details();
+        details.access_rights = self.access_rights.take();
+        details.frequency = self.frequency.take();
+        let dataset = Extended { base: self.dataset(), more: details };
+        Ok(client.publish_as(&dataset, options, query)?)
+    }
+
+    fn dry_run_query(&self) -> Vec<(&'static str, &'static str)> {
+        if self.dry_run { vec![("dry_run", "true")] } else { Vec::new() }
     }
 
     fn dataset(self) -> NewDataset {
@@ -157,28 +184,32 @@ impl PublishArgs {
 
 /// Parses the JSON body of `POST /api/v1/datasets`. Returns `None` if the input is not a JSON
 /// object, or is JSON-LD, which has a key that starts with `@` or contains a colon.
-fn new_dataset(
+fn parse_json_dataset(
     name: &str,
     bytes: &[u8],
 ) -> Option<Result<Extended<NewDataset, NewDatasetDetails>, Error>> {
-    let value: serde_json::Value = serde_json::from_slice(bytes).ok()?;
-    let members = value.as_object()?;
-    if members.keys().any(|name| name.starts_with('@') || name.contains(':')) {
+    let Ok(Value::Object(fields)) = serde_json::from_slice(bytes) else { return None };
+    let is_json_ld = fields.keys().any(|key| key.starts_with('@') || key.contains(':'));
+    if is_json_ld {
         return None;
     }
-    // The released struct rejects unknown fields, so the later ones are decoded separately.
-    let mut released = members.clone();
-    released.retain(|name, _| !NewDatasetDetails::has_field(name));
-    let dataset = serde_json::from_value(released.into())
-        .and_then(|base| Ok(Extended { base, more: serde_json::from_value(value)? }));
-    Some(dataset.map_err(|error| {
+    Some(decode_dataset(fields).map_err(|error| {
         Error::refused(format!("{name} is JSON, but does not describe a dataset: {error}"))
-            .hint(
-                "its fields must be named like the flags of `dela publish`: title, description, \
-                 ...",
-            )
+            .hint("its fields must be named like the flags of `dela publish`: title, description, ...")
             .hint("if it is JSON-LD, it needs an @context")
     }))
+}
+
+fn decode_dataset(
+    fields: Map<String, Value>,
+) -> serde_json::Result<Extended<NewDataset, NewDatasetDetails>> {
+    // The released struct rejects unknown fields, so the later ones are decoded separately.
+    let mut released_fields = fields.clone();
+    released_fields.retain(|name, _| !NewDatasetDetails::has_field(name));
+    Ok(Extended {
+        base: serde_json::from_value(released_fields.into())?,
+        more: serde_json::from_value(fields.into())?,
+    })
 }
 
 /// The most findings shown. Errors come first, and a minimal dataset lacks a dozen recommended
@@ -197,16 +228,21 @@ pub(super) fn show_outcome(
     output: &mut Output,
 ) -> Result<(), Error> {
     let title = clean(if report.title.is_empty() { &report.iri } else { &report.title });
-    let unknown = output.unknown(report, "change").map(|change| format!("\"{title}\": {change}"));
-    output.done(&unknown.unwrap_or_else(|| match report.change {
-        Some(ChangeKind::Created) if changes.dry_run => format!("Would publish \"{title}\""),
-        Some(ChangeKind::Changed) if changes.dry_run => format!("Would update \"{title}\""),
-        Some(ChangeKind::Created) => format!("Published \"{title}\""),
-        Some(ChangeKind::Changed) => format!("Updated \"{title}\""),
-        Some(ChangeKind::Withdrawn) => format!("Withdrew \"{title}\""),
-        None => format!("\"{title}\" is already up to date; nothing has changed"),
-    }))?;
+    let headline = if let Some(change) = output.unknown_variant(report, "change") {
+        format!("\"{title}\": {change}")
+    } else {
+        match report.change {
+            Some(ChangeKind::Created) if changes.dry_run => format!("Would publish \"{title}\""),
+            Some(ChangeKind::Changed) if changes.dry_run => format!("Would update \"{title}\""),
+            Some(ChangeKind::Created) => format!("Published \"{title}\""),
+            Some(ChangeKind::Changed) => format!("Updated \"{title}\""),
+            Some(ChangeKind::Withdrawn) => format!("Withdrew \"{title}\""),
+            None => format!("\"{title}\" is already up to date; nothing has changed"),
+        }
+    };
+    output.done(&headline)?;
     output.field("id", &report.id.to_string())?;
+
     for (label, values) in [("removed", &changes.removed), ("added", &changes.added)] {
         for changed in values {
             let language = changed.language.as_ref().map_or_default(|tag| format!("@{tag}"));
@@ -216,35 +252,37 @@ pub(super) fn show_outcome(
     Ok(())
 }
 
-/// Prints a report with its findings. With `has_flags`, their remedies are flags of `dela publish`.
+/// Prints a report with its findings. If flags described the dataset, the remedies name flags.
 fn show_described(
     report: &PublishReport,
     changes: &DescriptionChanges,
-    has_flags: bool,
+    is_described_by_flags: bool,
     output: &mut Output,
 ) -> Result<(), Error> {
     show_outcome(report, changes, output)?;
     output.field("iri", &report.iri)?;
 
-    if !report.warnings.is_empty() {
+    let findings = &report.warnings;
+    if !findings.is_empty() {
         output.line("")?;
         output.heading("To fix")?;
-        if has_flags {
+        if is_described_by_flags {
             output.plain_findings(report, FINDINGS_SHOWN_MAX)?;
         } else {
-            source::findings(
+            source::print_findings(
                 output,
                 "dataset",
-                &report.warnings,
+                findings,
                 FINDINGS_SHOWN_MAX,
                 Verdict::Accepted,
             )?;
+            if findings.iter().any(is_about_agency_type) {
+                output.suggest(
+                    "set your agency's type of organisation on the node's page /share/setup",
+                );
+            }
         }
-        if !has_flags && report.warnings.iter().any(is_about_agency_type) {
-            output
-                .suggest("set your agency's type of organisation on the node's page /share/setup");
-        }
-        if report.warnings.len() > FINDINGS_SHOWN_MAX {
+        if findings.len() > FINDINGS_SHOWN_MAX {
             output.suggest("`--json` lists all findings");
         }
     }
@@ -294,9 +332,9 @@ fn parse_iri(text: &str) -> Result<String, String> {
 
 pub(super) fn parse_email(text: &str) -> Result<String, String> {
     let text = text.strip_prefix("mailto:").unwrap_or(text).trim();
-    let is_address = text
-        .split_once('@')
-        .is_some_and(|(who, host)| !who.is_empty() && !host.is_empty() && !host.contains('@'));
+    let is_address = text.split_once('@').is_some_and(|(mailbox, host)| {
+        !mailbox.is_empty() && !host.is_empty() && !host.contains('@')
+    });
     if is_address && !text.contains(|c: char| c.is_whitespace() || c.is_control()) {
         return Ok(text.to_owned());
     }
@@ -350,10 +388,10 @@ mod tests {
     #[test]
     fn a_file_is_a_dataset_of_the_api_or_json_ld() {
         let dataset = br#"{"title":[{"text":"T"}],"description":[{"text":"D"}]}"#;
-        assert!(new_dataset("x", dataset).unwrap().is_ok());
-        assert!(new_dataset("x", br#"{"titel":[]}"#).unwrap().is_err());
-        assert!(new_dataset("x", br#"{"@context":{},"title":"T"}"#).is_none());
-        assert!(new_dataset("x", br#"{"dct:title":"T"}"#).is_none());
-        assert!(new_dataset("x", b"<urn:x> a <urn:y> .").is_none());
+        assert!(parse_json_dataset("x", dataset).unwrap().is_ok());
+        assert!(parse_json_dataset("x", br#"{"titel":[]}"#).unwrap().is_err());
+        assert!(parse_json_dataset("x", br#"{"@context":{},"title":"T"}"#).is_none());
+        assert!(parse_json_dataset("x", br#"{"dct:title":"T"}"#).is_none());
+        assert!(parse_json_dataset("x", b"<urn:x> a <urn:y> .").is_none());
     }
 }

@@ -10,7 +10,6 @@ use dela_protocol::api::{
     DataUrls, DatasetView, EditionReport, Extended, NewDataset, NewDatasetDetails, UploadNotices,
 };
 use dela_protocol::dcat::Text;
-use dela_protocol::edition::DataFile;
 use dela_protocol::id::EntityId;
 use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 use dela_tables::{Hint, about, read};
@@ -21,7 +20,7 @@ use self::transfer::{open, send};
 use super::federation::confirm::ConfirmArgs;
 use super::publish::{self, parse_text};
 use super::redact::{self, RuleArgs};
-use super::removal::RemovalArgs;
+use super::removal::{RemovalArgs, RemovalMode};
 use super::spec::joining::{JoiningArgs, show_conformance};
 use super::{revert, schema, tables};
 use crate::args::{Global, TokenArgs};
@@ -29,6 +28,9 @@ use crate::client::{Answer, Client, ClientError, PutOptions, TableNotices, Uploa
 use crate::error::Error;
 use crate::lookup::DatasetName;
 use crate::output::{Output, clean, number, shell_word};
+
+/// The message of the spinner while the node parses an uploaded file.
+const READING_MESSAGE: &str = "The node is reading and checking the file";
 
 /// The hint after a dry run.
 const DRY_RUN_HINT: &str = "nothing was shared; repeat the command without --dry-run to share the \
@@ -147,70 +149,113 @@ pub(crate) struct PutArgs {
 
 impl PutArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
-        let piped = if self.file.as_deref() == Some("-") { Some(self.read_stdin()?) } else { None };
-        let piped_path = piped.as_ref().map(|file| file.path().to_string_lossy());
-        let shown =
-            if piped.is_some() { "stdin" } else { self.file.as_deref().unwrap_or_default() };
-        let path = piped_path.as_deref().unwrap_or(shown);
-        refuse_oversized(path, shown)?;
+        let file_argument = self.file.as_deref().unwrap_or_default();
+        let stdin_copy = if file_argument == "-" { Some(self.read_stdin()?) } else { None };
+        let (path, display_name) = match &stdin_copy {
+            Some(copy) => (copy.path().to_string_lossy(), "stdin"),
+            None => (file_argument.into(), file_argument),
+        };
+        refuse_oversized(&path, display_name)?;
+
         let client = global.writing_client(&self.token, output);
         let dataset = match &self.dataset {
             Some(name) if self.remove.is_some() => Some(name.resolve_for_deletion(&client)?),
-            name => name.as_ref().map(|name| name.resolve_own(&client)).transpose()?,
+            Some(name) => Some(name.resolve_own(&client)?),
+            None => None,
         };
-        if let (Some(dataset), Some(name)) = (&dataset, &self.remove) {
-            return self.removal.run(&client, (dataset, name), false, &self.confirm, output);
-        }
-        if let (Some(dataset), Some(name), Some(edition)) =
-            (&dataset, &self.revert, &self.removal.edition)
-        {
-            let edition = edition.resolve(&client, dataset, Some(name))?;
-            return revert::revert(&client, (dataset, name), &edition, self.force, output);
-        }
 
-        let own_name = Path::new(path).file_name().map(|name| name.to_string_lossy().into_owned());
-        let name = self.name.clone().or(own_name).unwrap_or_default();
-        let new =
-            if self.new && !self.dry_run { Some(self.new_dataset(path, &name)?) } else { None };
-        if let Some(saved) = self.save_schema.as_deref().filter(|saved| Path::new(saved).exists()) {
-            return Err(Error::refused(format!("{saved} already exists")).hint(
-                "nothing was uploaded; give --save-schema another name, or delete that file",
-            ));
+        if let Some(dataset) = &dataset {
+            if let Some(name) = &self.remove {
+                return self.removal.run(
+                    &client,
+                    dataset,
+                    name,
+                    RemovalMode::Permanent,
+                    &self.confirm,
+                    output,
+                );
+            }
+            if let Some(name) = &self.revert
+                && let Some(edition) = &self.removal.edition
+            {
+                let edition = edition.resolve(&client, dataset, Some(name))?;
+                return revert::revert(&client, dataset, name, &edition, self.force, output);
+            }
         }
+        self.upload(&client, dataset.as_deref(), &path, output)
+    }
+
+    /// Uploads a file, and shares it in an existing or a new dataset, or only previews it.
+    fn upload(
+        &self,
+        client: &Client,
+        dataset: Option<&str>,
+        path: &str,
+        output: &mut Output,
+    ) -> Result<(), Error> {
+        let name = self.shared_name(path);
+        let creates_dataset = self.new && !self.dry_run;
+        let new_dataset = if creates_dataset { Some(self.new_dataset(path, &name)?) } else { None };
+        self.refuse_to_overwrite_schema()?;
 
         // A token for one dataset cannot start resumable uploads, and sends the file with the request.
-        let is_direct = dataset.is_some() && client.has_dataset_token();
-        let schema = self.schema.as_deref().map(|path| {
-            schema::read(path)?;
-            send(&client, path, path, output)
-        });
-        let schema = schema.transpose()?;
-        let redact = self.rules.parameter()?;
-        let upload = if is_direct { String::new() } else { send(&client, path, &name, output)? };
-        let anyway = self.force;
-        let dry_run = self.dry_run;
+        let is_resumable = dataset.is_none() || !client.has_dataset_token();
+        let schema_upload_id = self.upload_schema(client, output)?;
+        let redaction_rules = self.rules.parameter()?;
+        let upload_id =
+            if is_resumable { send(client, path, &name, output)? } else { String::new() };
+
         let file = UploadedFile {
             name: &name,
-            upload: &upload,
-            schema: schema.as_deref(),
+            upload: &upload_id,
+            schema: schema_upload_id.as_deref(),
             replaces: self.replaces.as_deref(),
             part_of: self.part_of.as_deref(),
             period: self.period.as_deref(),
-            redact: redact.as_deref(),
+            redact: redaction_rules.as_deref(),
             conforms_to: &self.joining.conforms_to,
-            options: PutOptions { anyway, dry_run, language: output.request_language() },
-            on_change: match (self.guard, !dry_run && !is_direct && self.confirm.can_ask()) {
-                (true, _) => Some("guard"),
-                (false, is_at_terminal) => is_at_terminal.then_some("ask"),
+            options: PutOptions {
+                anyway: self.force,
+                dry_run: self.dry_run,
+                language: output.request_language(),
             },
+            on_change: self.reaction_to_sharp_change(is_resumable),
         };
-        match (dataset, new) {
-            (Some(dataset), _) => {
-                self.share(&client, &dataset, file, is_direct.then_some(path), output)
-            }
-            (None, Some(new)) => self.publish(&client, &new, file, output),
-            (None, None) => self.preview(&client, file, output),
+        let unsent_path = if is_resumable { None } else { Some(path) };
+        match (dataset, new_dataset) {
+            (Some(dataset), _) => self.share(client, dataset, file, unsent_path, output),
+            (None, Some(new_dataset)) => self.publish(client, &new_dataset, file, output),
+            (None, None) => self.preview(client, file, output),
         }
+    }
+
+    /// Returns `--name`, or else the name of the file.
+    fn shared_name(&self, path: &str) -> String {
+        let file_name = Path::new(path).file_name().unwrap_or_default();
+        self.name.clone().unwrap_or_else(|| file_name.to_string_lossy().into_owned())
+    }
+
+    fn refuse_to_overwrite_schema(&self) -> Result<(), Error> {
+        match &self.save_schema {
+            Some(path) if Path::new(path).exists() => Err(Error::refused(format!(
+                "{path} already exists"
+            ))
+            .hint("nothing was uploaded; give --save-schema another name, or delete that file")),
+            _ => Ok(()),
+        }
+    }
+
+    /// Validates and uploads the file of `--schema`, and returns the upload's id.
+    fn upload_schema(&self, client: &Client, output: &mut Output) -> Result<Option<String>, Error> {
+        let Some(path) = &self.schema else { return Ok(None) };
+        schema::read(path)?;
+        send(client, path, path, output).map(Some)
+    }
+
+    /// Returns the query flag that selects how the node handles a sharp change.
+    fn reaction_to_sharp_change(&self, is_resumable: bool) -> Option<&'static str> {
+        let can_ask = !self.dry_run && is_resumable && self.confirm.can_ask();
+        if self.guard { Some("guard") } else { can_ask.then_some("ask") }
     }
 
     /// Saves stdin in a temporary file, because an upload is hashed first and may be resumed.
@@ -232,27 +277,20 @@ impl PutArgs {
 
     /// Shares an uploaded file. At a terminal, prompts for confirmation if the node reports
     /// findings.
-    fn share_or_ask(
+    fn share_with_confirmation(
         &self,
         client: &Client,
         dataset: &str,
         mut file: UploadedFile<'_>,
         output: &mut Output,
     ) -> Result<Answer<EditionReport>, Error> {
-        let first = self.while_reading(output, || match client.share_uploaded(dataset, file) {
+        let may_ask = file.on_change == Some("ask");
+        let first_attempt =
+            output.with_spinner(READING_MESSAGE, || client.share_uploaded(dataset, file));
+        match first_attempt {
             Err(ClientError::Refused { problem, .. })
-                if file.on_change == Some("ask")
-                    && (problem.status == 400 || !problem.findings.is_empty()) =>
+                if may_ask && !problem.findings.is_empty() =>
             {
-                Ok(Err(problem))
-            }
-            other => other.map(Ok),
-        })?;
-        match first {
-            Ok(answer) => return Ok(answer),
-            // A node of an earlier release does not know the flag.
-            Err(problem) if problem.findings.is_empty() => file.on_change = None,
-            Err(problem) => {
                 let messages: Vec<_> =
                     problem.findings.iter().map(|finding| clean(&finding.message)).collect();
                 if !self.confirm.offer(&messages, "share the file anyway?", output)? {
@@ -260,6 +298,9 @@ impl PutArgs {
                 }
                 file.options.anyway = true;
             }
+            // A node of an earlier release does not know the flag `ask`.
+            Err(error) if may_ask && error.status() == Some(400) => file.on_change = None,
+            result => return result.map_err(|error| self.error_about_file(error)),
         }
         self.while_reading(output, || client.share_uploaded(dataset, file))
     }
@@ -270,37 +311,43 @@ impl PutArgs {
         output: &Output,
         request: impl FnOnce() -> Result<T, ClientError>,
     ) -> Result<T, Error> {
-        let answer = output.with_spinner("The node is reading and checking the file", request);
-        answer.map_err(|error| Error::from(error).in_file(self.file.as_deref().unwrap_or_default()))
+        output.with_spinner(READING_MESSAGE, request).map_err(|error| self.error_about_file(error))
     }
 
-    /// Saves the schemas of the file's tables if `--save-schema` is set, and returns `notices`.
-    fn notices(&self, notices: TableNotices, output: &mut Output) -> Result<TableNotices, Error> {
-        if let Some(path) = &self.save_schema {
-            schema::save(path, &notices.schemas, output)?;
-        }
-        Ok(notices)
+    fn error_about_file(&self, error: ClientError) -> Error {
+        Error::from(error).in_file(self.file.as_deref().unwrap_or_default())
     }
 
-    /// Shares a file in an existing dataset. `unsent` is its path, if it has not been uploaded.
+    /// Saves the schemas of the file's tables if `--save-schema` is set.
+    fn save_schema_if_requested(
+        &self,
+        notices: &TableNotices,
+        output: &mut Output,
+    ) -> Result<(), Error> {
+        let Some(path) = &self.save_schema else { return Ok(()) };
+        schema::save(path, &notices.schemas, output)
+    }
+
+    /// Shares a file in an existing dataset. `unsent_path` is its path, if it has not been uploaded.
     fn share(
         &self,
         client: &Client,
         dataset: &str,
         file: UploadedFile<'_>,
-        unsent: Option<&str>,
+        unsent_path: Option<&str>,
         output: &mut Output,
     ) -> Result<(), Error> {
-        let answer = match unsent {
+        let answer = match unsent_path {
             Some(path) => {
                 let (mut content, length) = open(path)?;
                 self.while_reading(output, || {
                     client.share_content(dataset, file, &mut content, length)
                 })?
             }
-            None => self.share_or_ask(client, dataset, file, output)?,
+            None => self.share_with_confirmation(client, dataset, file, output)?,
         };
-        let notices = self.notices(answer.extension(), output)?;
+        let notices: TableNotices = answer.extension();
+        self.save_schema_if_requested(&notices, output)?;
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
@@ -318,23 +365,23 @@ impl PutArgs {
         output: &mut Output,
     ) -> Result<(), Error> {
         let answer = self.while_reading(output, || client.publish_uploaded(new, file))?;
-        let notices = self.notices(answer.extension(), output)?;
+        let notices: TableNotices = answer.extension();
+        self.save_schema_if_requested(&notices, output)?;
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
 
         let report = &answer.value;
         publish::show_outcome(report, &answer.extension(), output)?;
-        let dataset = look_up(client, report.id);
-        let shared = dataset
-            .iter()
-            .flat_map(|dataset| &dataset.files)
-            .find(|shared| shared.name == file.name);
-        if let Some(edition) = shared.and_then(DataFile::newest) {
-            tables::outlines(edition, None, output)?;
+        let dataset = fetch_dataset_if_possible(client, report.id);
+        if let Some(dataset) = &dataset
+            && let Some(shared) = dataset.files.iter().find(|shared| shared.name == file.name)
+            && let Some(edition) = shared.newest()
+        {
+            tables::print_outlines(edition, output)?;
         }
         output.field("page", &page_url(client, report.id, dataset.as_ref()))?;
-        redact::show(&notices.redaction, output)?;
+        redact::show_rules(&notices.redaction, output)?;
         show_conformance(&notices.conformance, client, output)?;
         output.summarise_findings(report);
         Ok(())
@@ -347,17 +394,18 @@ impl PutArgs {
         output: &mut Output,
     ) -> Result<(), Error> {
         let answer = self.while_reading(output, || client.preview(file))?;
-        let notices = self.notices(answer.extension(), output)?;
+        let notices: TableNotices = answer.extension();
+        self.save_schema_if_requested(&notices, output)?;
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
         let preview = answer.value;
         output.line(&format!("Public preview of {}:", clean(&preview.name)))?;
-        tables::outlines(&preview.edition, preview.no_table.as_deref(), output)?;
-        redact::show(&notices.redaction, output)?;
-        tables::schemas(&notices.schemas, output)?;
+        tables::print_outlines_or_reason(&preview.edition, preview.no_table.as_deref(), output)?;
+        redact::show_rules(&notices.redaction, output)?;
+        tables::print_schemas(&notices.schemas, output)?;
         show_conformance(&notices.conformance, client, output)?;
-        tables::warn(&preview.warnings, output);
+        tables::print_warnings(&preview.warnings, output);
         output.suggest(DRY_RUN_HINT);
         Ok(())
     }
@@ -397,20 +445,11 @@ impl PutArgs {
         path: &str,
         name: &str,
     ) -> Result<Extended<NewDataset, NewDatasetDetails>, Error> {
-        let mut title = self.title.clone();
-        if title.is_empty() {
-            let mut start = open(path)?.0.take(TITLE_SEARCH_BYTES_MAX);
-            let mut bytes = Vec::new();
-            start.read_to_end(&mut bytes).map_err(|error| Error::cannot_read(path, &error))?;
-            if start.limit() == 0 {
-                // A character that is cut in two would change the detected encoding.
-                bytes.truncate(bytes.iter().rposition(|byte| *byte == b'\n').unwrap_or_default());
-            }
-            let hint = Hint { name: Some(name), ..Hint::default() };
-            let found = about(name, &read(&bytes, hint).unwrap_or_default());
-            let language = found.is_swedish.then(|| "sv".to_owned());
-            title.push(Text { text: found.title, language });
-        }
+        let title = if self.title.is_empty() {
+            vec![title_from_file(path, name)?]
+        } else {
+            self.title.clone()
+        };
         let base = NewDataset {
             title,
             description: self.description.clone(),
@@ -422,7 +461,10 @@ impl PutArgs {
 }
 
 /// Fetches a dataset for its details in a report. The write has succeeded, so a failure is no error.
-fn look_up(client: &Client, id: EntityId) -> Option<Extended<DatasetView, DataUrls>> {
+fn fetch_dataset_if_possible(
+    client: &Client,
+    id: EntityId,
+) -> Option<Extended<DatasetView, DataUrls>> {
     let answer = client.dataset(&id.to_string()).ok()?;
     Some(Extended { more: answer.extension(), base: answer.value })
 }
@@ -439,6 +481,24 @@ fn page_url(
     }
 }
 
+fn title_from_file(path: &str, name: &str) -> Result<Text, Error> {
+    let (file, _) = open(path)?;
+    let mut reader = file.take(TITLE_SEARCH_BYTES_MAX);
+    let mut bytes = Vec::new();
+    reader.read_to_end(&mut bytes).map_err(|error| Error::cannot_read(path, &error))?;
+
+    let is_truncated = reader.limit() == 0;
+    if is_truncated {
+        // A character that is cut in two would change the detected encoding.
+        let last_line_end = bytes.iter().rposition(|byte| *byte == b'\n').unwrap_or_default();
+        bytes.truncate(last_line_end);
+    }
+
+    let tables = read(&bytes, Hint { name: Some(name), ..Hint::default() }).unwrap_or_default();
+    let description = about(name, &tables);
+    Ok(Text { text: description.title, language: description.is_swedish.then(|| "sv".to_owned()) })
+}
+
 fn show(
     client: &Client,
     report: &Extended<EditionReport, UploadNotices>,
@@ -446,41 +506,58 @@ fn show(
     file: UploadedFile<'_>,
     output: &mut Output,
 ) -> Result<(), Error> {
-    let name = clean(&report.name);
-    let dry_run = file.options.dry_run;
-    if report.more.repaired {
-        output.done(&format!("Repaired {name}: the node had lost or damaged its bytes"))?;
-    } else if !report.is_new && file.schema.is_none() && file.replaces.is_none() {
-        output.done(&format!("{name} is already shared and has not changed"))?;
-    } else if dry_run {
-        output.line(&format!("Public preview of {name}:"))?;
-    } else {
-        output.done(&format!("Shared {name}"))?;
-    }
+    show_headline(report, file, output)?;
     output.field("replaces", &clean(file.replaces.unwrap_or_default()))?;
     output.field("part of", &clean(report.more.part_of.as_deref().unwrap_or_default()))?;
     output.field("period", &clean(report.more.period.as_deref().unwrap_or_default()))?;
-    tables::outlines(&report.edition, report.no_table.as_deref(), output)?;
-    redact::show(&notices.redaction, output)?;
+    tables::print_outlines_or_reason(&report.edition, report.no_table.as_deref(), output)?;
+    redact::show_rules(&notices.redaction, output)?;
     output.field("bytes", &number(report.edition.bytes))?;
     output.field("blake3", &report.edition.file.to_string())?;
     if let Some(difference) = &notices.difference {
-        tables::difference(difference, output)?;
+        tables::print_difference(difference, output)?;
     }
-    if dry_run {
-        tables::schemas(&notices.schemas, output)?;
+
+    if file.options.dry_run {
+        tables::print_schemas(&notices.schemas, output)?;
     } else {
-        output.field(
-            "page",
-            &page_url(client, report.dataset, look_up(client, report.dataset).as_ref()),
-        )?;
+        let dataset = fetch_dataset_if_possible(client, report.dataset);
+        output.field("page", &page_url(client, report.dataset, dataset.as_ref()))?;
     }
+    show_warnings_and_hint(report, file.options.dry_run, output);
+    Ok(())
+}
 
+fn show_headline(
+    report: &Extended<EditionReport, UploadNotices>,
+    file: UploadedFile<'_>,
+    output: &mut Output,
+) -> std::io::Result<()> {
+    let name = clean(&report.name);
+    let is_unchanged = !report.is_new && file.schema.is_none() && file.replaces.is_none();
+    if report.more.repaired {
+        output.done(&format!("Repaired {name}: the node had lost or damaged its bytes"))
+    } else if is_unchanged {
+        output.done(&format!("{name} is already shared and has not changed"))
+    } else if file.options.dry_run {
+        output.line(&format!("Public preview of {name}:"))
+    } else {
+        output.done(&format!("Shared {name}"))
+    }
+}
+
+fn show_warnings_and_hint(
+    report: &Extended<EditionReport, UploadNotices>,
+    dry_run: bool,
+    output: &mut Output,
+) {
+    let warnings = &report.more.warnings;
     // Earlier editions are dealt with by `offer_removal`.
-    let warnings = report.more.warnings.iter();
-    tables::warn(warnings.filter(|warning| warning.rule != "earlier-edition-has-findings"), output);
+    let about_this_edition =
+        warnings.iter().filter(|warning| warning.rule != "earlier-edition-has-findings");
+    tables::print_warnings(about_this_edition, output);
 
-    let has_warning = |rule| report.more.warnings.iter().any(|warning| warning.rule == rule);
+    let has_warning = |rule| warnings.iter().any(|warning| warning.rule == rule);
     if dry_run {
         output.suggest(DRY_RUN_HINT);
     } else if has_warning("like-files") {
@@ -491,5 +568,4 @@ fn show(
     } else if has_warning("sharp-change") {
         output.suggest("--guard holds such a change for review instead of publishing it");
     }
-    Ok(())
 }

@@ -42,19 +42,23 @@ impl QualityArgs {
             let id = dataset.resolve(&client)?;
             return output.json_or(&client.dataset_quality(&id, language)?, show_dataset);
         }
-        let agency = self.agency.as_ref().map(|name| lookup::agency(&client, name)).transpose()?;
+        let agency =
+            self.agency.as_ref().map(|name| lookup::resolve_agency(&client, name)).transpose()?;
         let agency = agency.map(|id| id.to_string());
         let answer = client.quality(agency.as_deref(), language)?;
         output.json_or(&answer, |report, output| show_catalogue(report, self.all, output))
     }
 }
 
-fn show_catalogue(report: &QualityReport, all: bool, output: &mut Output) -> Result<(), Error> {
+fn show_catalogue(
+    report: &QualityReport,
+    all_indicators: bool,
+    output: &mut Output,
+) -> Result<(), Error> {
     let name = report.agency_name.as_deref().unwrap_or("All agencies");
     output.heading(&crate::output::clean(name))?;
     let points = decimal(report.points);
-    let max = report.points_max;
-    output.field("points", &format!("{points} of {max}: {}", report.rating))?;
+    output.field("points", &format!("{points} of {}: {}", report.points_max, report.rating))?;
     output.field("not checked", &decimal(report.points_unchecked))?;
     output.field("datasets", &number(report.datasets))?;
     output.field("distributions", &number(report.distributions))?;
@@ -67,41 +71,51 @@ fn show_catalogue(report: &QualityReport, all: bool, output: &mut Output) -> Res
             ratings.excellent, ratings.good, ratings.sufficient, ratings.bad
         ),
     )?;
-    high_value(&report.high_value, output)?;
+    show_high_value(&report.high_value, output)?;
 
-    let mut table = Table::new([Cut("INDICATOR"), Right("MET BY"), Right("POINTS"), Right("GAIN")]);
-    let mut shown: Vec<&IndicatorShare> = report.indicators.iter().collect();
-    if !all {
-        shown.retain(|indicator| indicator.checked && indicator.gain() >= 0.1);
-        shown.sort_by(|a, b| b.gain().total_cmp(&a.gain()));
-        shown.truncate(GAINS_SHOWN_MAX);
-        output.heading("Largest possible gains")?;
+    if all_indicators {
+        Ok(output.table(&indicator_table(&report.indicators))?)
+    } else {
+        show_largest_gains(&report.indicators, output)
     }
-    for indicator in &shown {
-        let met = if indicator.checked && indicator.untested > 0 {
-            let untested = number(indicator.untested);
-            format!(
-                "{} of {}, {untested} not checked",
-                number(indicator.met),
-                number(indicator.total)
-            )
-        } else if indicator.checked {
-            format!("{} of {}", number(indicator.met), number(indicator.total))
-        } else {
-            "not checked".to_owned()
-        };
-        let points = format!("{} of {}", decimal(indicator.points), indicator.points_max);
-        table.row([indicator.label.clone(), met, points, decimal(indicator.gain())]);
-    }
+}
 
-    output.table(&table)?;
-    if !all && let Some(best) = shown.first() {
+fn show_largest_gains(indicators: &[IndicatorShare], output: &mut Output) -> Result<(), Error> {
+    // Points are printed with one decimal.
+    const GAIN_MIN: f64 = 0.1;
+
+    let mut largest_gains: Vec<&IndicatorShare> = indicators
+        .iter()
+        .filter(|indicator| indicator.checked && indicator.gain() >= GAIN_MIN)
+        .collect();
+    largest_gains.sort_by(|a, b| b.gain().total_cmp(&a.gain()));
+    largest_gains.truncate(GAINS_SHOWN_MAX);
+
+    output.heading("Largest possible gains")?;
+    output.table(&indicator_table(largest_gains.iter().copied()))?;
+    if let Some(best) = largest_gains.first() {
         output.suggest(&best.remedy);
     }
     Ok(())
 }
 
-fn high_value(report: &HighValueReport, output: &mut Output) -> Result<(), Error> {
+fn indicator_table<'a>(indicators: impl IntoIterator<Item = &'a IndicatorShare>) -> Table<'static> {
+    let mut table = Table::new([Cut("INDICATOR"), Right("MET BY"), Right("POINTS"), Right("GAIN")]);
+    for indicator in indicators {
+        let met = number(indicator.met);
+        let total = number(indicator.total);
+        let met_by = match indicator.untested {
+            _ if !indicator.checked => "not checked".to_owned(),
+            0 => format!("{met} of {total}"),
+            untested => format!("{met} of {total}, {} not checked", number(untested)),
+        };
+        let points = format!("{} of {}", decimal(indicator.points), indicator.points_max);
+        table.row([indicator.label.clone(), met_by, points, decimal(indicator.gain())]);
+    }
+    table
+}
+
+fn show_high_value(report: &HighValueReport, output: &mut Output) -> Result<(), Error> {
     if report.datasets == 0 {
         return Ok(());
     }
@@ -131,7 +145,7 @@ fn show_dataset(quality: &DatasetQuality, output: &mut Output) -> Result<(), Err
         };
         table.row([
             indicator.label.clone(),
-            output.label(indicator, "outcome", outcome),
+            output.enum_label(indicator, "outcome", outcome),
             indicator.points.to_string(),
         ]);
     }

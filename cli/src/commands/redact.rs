@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use super::federation::confirm::ConfirmArgs;
 use super::tables;
 use crate::args::{Global, TokenArgs};
-use crate::client::{Client, FileRedaction, RedactedFile};
+use crate::client::{Client, FileRedaction, RedactedFile, build_query};
 use crate::error::Error;
 use crate::lookup::DatasetName;
 use crate::output::{Left, Output, Right, Table, clean, count, number};
@@ -95,15 +95,39 @@ pub(super) struct RuleArgs {
 impl RuleArgs {
     /// Returns the change as the API takes it, or `None` if no flag is set.
     pub(super) fn change(&self) -> Result<Option<Value>, Error> {
-        let mut rules = Vec::new();
-        for (action, columns) in
-            [(Action::Mask, &self.mask), (Action::DropColumns, &self.drop_column)]
-        {
-            if !columns.is_empty() {
-                rules.push(Rule::new(action, columns.clone()));
-            }
+        let mut rules: Vec<Value> =
+            self.rules_from_flags()?.iter().map(|rule| json!(rule)).collect();
+        if let Some(path) = self.rules.as_deref() {
+            rules.extend(read_rules(path)?);
         }
-        for [filter, columns] in self.mask_rows.as_chunks().0 {
+        let changes_nothing =
+            rules.is_empty() && self.rename_column.is_empty() && !self.replace_rules;
+        if changes_nothing {
+            return Ok(None);
+        }
+
+        let mut change = json!({"rules": rules, "replace": self.replace_rules});
+        for renaming in &self.rename_column {
+            let Some((old_name, new_name)) = renaming.split_once('=') else {
+                return Err(Error::usage(format!("`{}` has no new name", clean(renaming)))
+                    .hint("write OLD=NEW"));
+            };
+            change["renamed_columns"][old_name] = json!(new_name);
+        }
+        Ok(Some(change))
+    }
+
+    fn rules_from_flags(&self) -> Result<Vec<Rule>, Error> {
+        let mut rules = Vec::new();
+        if !self.mask.is_empty() {
+            rules.push(Rule::new(Action::Mask, self.mask.clone()));
+        }
+        if !self.drop_column.is_empty() {
+            rules.push(Rule::new(Action::DropColumns, self.drop_column.clone()));
+        }
+        // Each `--mask-rows` takes two values, which clap collects in one flat list.
+        let (mask_row_pairs, _) = self.mask_rows.as_chunks();
+        for [filter, columns] in mask_row_pairs {
             let columns = columns.split(',').map(str::to_owned).collect();
             rules.push(with_filter(Rule::new(Action::Mask, columns), filter)?);
         }
@@ -114,22 +138,7 @@ impl RuleArgs {
         if self.drop_outside {
             rules.push(Rule::new(Action::DropOutside, Vec::new()));
         }
-        let mut rules: Vec<Value> = rules.iter().map(|rule| json!(rule)).collect();
-        if let Some(path) = self.rules.as_deref() {
-            rules.extend(read_rules(path)?);
-        }
-        if !self.replace_rules && rules.is_empty() && self.rename_column.is_empty() {
-            return Ok(None);
-        }
-
-        let mut change = json!({"rules": rules, "replace": self.replace_rules});
-        for names in &self.rename_column {
-            let (old, new) = names.split_once('=').ok_or_else(|| {
-                Error::usage(format!("`{}` has no new name", clean(names))).hint("write OLD=NEW")
-            })?;
-            change["renamed_columns"][old] = json!(new);
-        }
-        Ok(Some(change))
+        Ok(rules)
     }
 
     /// Gives a job's file its rules. This comes before the job, which runs as soon as it is added.
@@ -142,7 +151,7 @@ impl RuleArgs {
         let Some(change) = self.change()? else { return Ok(()) };
         let query = [("name", job.file.as_str()), ("future", "true")];
         let redaction = client.redaction(&job.dataset, &query, Some(&change))?.value;
-        if output.is_json() { Ok(()) } else { show(&redaction, output) }
+        if output.is_json() { Ok(()) } else { show_rules(&redaction, output) }
     }
 
     /// Returns the change as the value of the parameter `redact`.
@@ -171,38 +180,23 @@ fn read_rules(path: &str) -> Result<Vec<Value>, Error> {
 
 impl RedactArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
-        if !self.rules.rename_column.is_empty() {
-            return Err(Error::usage("--rename-column needs a file that has the new name")
-                .hint("give it to `dela held accept` or `dela put`"));
-        }
-
-        let stated = self.rules.change()?;
-        if stated.as_ref().is_some_and(|change| change["rules"] == json!([])) {
-            return Err(Error::usage("--replace-rules needs the new rules")
-                .hint("state them all, or remove all rules with --end"));
-        }
-        // These flags send a change without rules. It removes all rules with `--end`, and otherwise
-        // keeps them.
-        let without_rules = (self.end || self.apply || self.remove_earlier)
-            .then(|| json!({"rules": [], "replace": self.end}));
-        let change = stated.or(without_rules);
-
+        let change = self.requested_change()?;
         let client = global.writing_client(&self.token, output);
         let dataset = self.dataset.resolve_own(&client)?;
-        let mut query = vec![("language", output.language())];
-        if let Some(name) = self.file.as_deref() {
-            query.push(("name", name));
-        }
-        for (name, is_set) in
-            [("dry_run", self.dry_run), ("anyway", self.force), ("future", self.future)]
-        {
-            if is_set && change.is_some() {
-                query.push((name, "true"));
-            }
+
+        let mut query =
+            build_query(&[("language", Some(output.language())), ("name", self.file.as_deref())]);
+        if change.is_some() {
+            query.extend(build_query(&[
+                ("dry_run", self.dry_run.then_some("true")),
+                ("anyway", self.force.then_some("true")),
+                ("future", self.future.then_some("true")),
+            ]));
         }
         let answer = client.redaction(&dataset, &query, change.as_ref())?;
+        let redaction = &answer.value;
 
-        let has_rules = !answer.value.rules.is_empty();
+        let has_rules = !redaction.rules.is_empty();
         if self.remove_earlier && !has_rules {
             return Err(Error::refused(
                 "the file has no redaction rules, so no edition was deleted",
@@ -213,65 +207,50 @@ impl RedactArgs {
         if output.is_json() {
             output.json(&answer.json)?;
         } else {
-            self.show_result(&answer.value, change.is_some(), output)?;
+            if change.is_some() {
+                self.show_headline(redaction, output)?;
+            }
+            show_result(redaction, output)?;
         }
         if has_rules && !self.dry_run {
-            self.remove_earlier(&client, &dataset, &answer.value, output)?;
+            self.remove_earlier(&client, &dataset, redaction, output)?;
         }
         Ok(())
     }
 
-    fn show_result(
-        &self,
-        redaction: &FileRedaction,
-        is_changed: bool,
-        output: &mut Output,
-    ) -> Result<(), Error> {
-        match &redaction.file {
-            _ if !is_changed => {}
-            _ if self.dry_run => output.line("Nothing was changed. The result would be:")?,
-            Some(file) if file.is_new => {
-                output.done(&format!("Shared a redacted edition of {}", clean(&file.name)))?;
-            }
-            None if !redaction.files.is_empty() => {
-                output.done(&format!(
-                    "Checked {}",
-                    count(redaction.files.len() as u64, "file", "files")
-                ))?;
-            }
-            _ => output.done("Saved the rules, which apply from the next edition")?,
+    /// Returns the change that the flags request, or `None` if they only show the rules.
+    fn requested_change(&self) -> Result<Option<Value>, Error> {
+        if !self.rules.rename_column.is_empty() {
+            return Err(Error::usage("--rename-column needs a file that has the new name")
+                .hint("give it to `dela held accept` or `dela put`"));
         }
-        if redaction.rules.is_empty() && !redaction.is_lost {
-            output.say("the file has no redaction rules");
-        }
-        show(redaction, output)?;
-        if let Some(file) = redaction.file.as_ref().filter(|file| file.is_new) {
-            tables::outlines(&file.edition, None, output)?;
-            let warnings = file.more.warnings.iter();
-            tables::warn(
-                warnings.filter(|warning| {
-                    !["earlier-edition-has-findings", "editions-superseded"]
-                        .contains(&&*warning.rule)
-                }),
-                output,
-            );
-        } else if redaction.file.is_none() && !redaction.files.is_empty() {
-            show_files(&redaction.files, output)?;
+        if let Some(change) = self.rules.change()? {
+            if change["rules"] == json!([]) {
+                return Err(Error::usage("--replace-rules needs the new rules")
+                    .hint("state them all, or remove all rules with --end"));
+            }
+            return Ok(Some(change));
         }
 
-        if redaction.other_files.is_empty() || redaction.rules.is_empty() {
-            return Ok(());
+        // A change without rules removes all rules with `--end`, and otherwise keeps them.
+        let needs_empty_change = self.end || self.apply || self.remove_earlier;
+        Ok(needs_empty_change.then(|| json!({"rules": [], "replace": self.end})))
+    }
+
+    fn show_headline(&self, redaction: &FileRedaction, output: &mut Output) -> std::io::Result<()> {
+        if self.dry_run {
+            return output.line("Nothing was changed. The result would be:");
         }
-        if redaction.file.is_some() {
-            let others = count(redaction.other_files.len() as u64, "other file", "other files");
-            output.warning(&format!("the series has {others}, which did not change"));
-            output.suggest("leave out the file's name, or name its table, to change them all");
-        } else {
-            let others = redaction.other_files.join(", ");
-            output
-                .warning(&clean(&format!("these files of the dataset were not checked: {others}")));
+        match &redaction.file {
+            Some(file) if file.is_new => {
+                output.done(&format!("Shared a redacted edition of {}", clean(&file.name)))
+            }
+            None if !redaction.files.is_empty() => {
+                let files = count(redaction.files.len() as u64, "file", "files");
+                output.done(&format!("Checked {files}"))
+            }
+            _ => output.done("Saved the rules, which apply from the next edition"),
         }
-        Ok(())
     }
 
     /// Deletes the earlier editions that have moved to the trash, or that are public with findings.
@@ -282,42 +261,106 @@ impl RedactArgs {
         redaction: &FileRedaction,
         output: &mut Output,
     ) -> Result<(), Error> {
-        let private = redaction.files.iter().flat_map(|file| {
-            file.private_editions.iter().map(|edition| (file.name.as_str(), *edition))
-        });
-        let private: BTreeSet<(&str, FileId)> = private.collect();
-        let listed = redaction.file.iter().flat_map(|file| {
-            file.more.editions_with_findings.iter().map(|edition| (file.name.as_str(), *edition))
-        });
-        let mut editions: BTreeSet<_> =
-            listed.filter(|edition| !private.contains(edition)).collect();
+        let trashed = trashed_editions(redaction);
+        let mut still_public = editions_with_findings(redaction);
+        still_public.retain(|edition| !trashed.contains(edition));
 
         if self.remove_earlier {
-            editions.extend(private);
-        } else if !editions.is_empty() {
+            let all_earlier = still_public.union(&trashed).copied().collect();
+            return delete_editions(client, dataset, &all_earlier, output);
+        }
+        if !still_public.is_empty() {
             let fact = format!(
                 "earlier editions without these rules are still public: {}",
-                editions.len()
+                still_public.len()
             );
-            if !self.confirm.offer(&[&fact], "permanently delete them?", output)? {
-                output.warning(&format!("{fact}; --remove-earlier deletes them"));
-                return Ok(());
+            if self.confirm.offer(&[&fact], "permanently delete them?", output)? {
+                return delete_editions(client, dataset, &still_public, output);
             }
-        } else if !private.is_empty() {
+            output.warning(&format!("{fact}; --remove-earlier deletes them"));
+        } else if !trashed.is_empty() {
             output.suggest(&format!(
                 "earlier editions that are no longer public are in the trash: {}; --remove-earlier deletes them",
-                private.len()
+                trashed.len()
             ));
         }
-        if editions.is_empty() {
-            return Ok(());
-        }
-
-        for (name, edition) in &editions {
-            client.take_back_edition(dataset, name, edition)?;
-        }
-        output.say(&format!("earlier editions removed: {}", editions.len()));
         Ok(())
+    }
+}
+
+/// Editions, each with the name of its file.
+type Editions<'a> = BTreeSet<(&'a str, FileId)>;
+
+fn trashed_editions(redaction: &FileRedaction) -> Editions<'_> {
+    let mut editions = Editions::new();
+    for file in &redaction.files {
+        editions.extend(file.private_editions.iter().map(|hash| (file.name.as_str(), *hash)));
+    }
+    editions
+}
+
+fn editions_with_findings(redaction: &FileRedaction) -> Editions<'_> {
+    let Some(file) = &redaction.file else { return Editions::new() };
+    file.more.editions_with_findings.iter().map(|hash| (file.name.as_str(), *hash)).collect()
+}
+
+fn delete_editions(
+    client: &Client,
+    dataset: &str,
+    editions: &Editions<'_>,
+    output: &mut Output,
+) -> Result<(), Error> {
+    if editions.is_empty() {
+        return Ok(());
+    }
+    for (name, edition) in editions {
+        client.take_back_edition(dataset, name, edition)?;
+    }
+    output.say(&format!("earlier editions removed: {}", editions.len()));
+    Ok(())
+}
+
+/// Prints the rules, and their effect on one file or on a series.
+fn show_result(redaction: &FileRedaction, output: &mut Output) -> Result<(), Error> {
+    // `remove_earlier` reports on these.
+    const ABOUT_EARLIER_EDITIONS: [&str; 2] =
+        ["earlier-edition-has-findings", "editions-superseded"];
+
+    let has_rules = !redaction.rules.is_empty();
+    if !has_rules && !redaction.is_lost {
+        output.say("the file has no redaction rules");
+    }
+    show_rules(redaction, output)?;
+
+    match &redaction.file {
+        Some(file) if file.is_new => {
+            tables::print_outlines(&file.edition, output)?;
+            let warnings = file
+                .more
+                .warnings
+                .iter()
+                .filter(|warning| !ABOUT_EARLIER_EDITIONS.contains(&warning.rule.as_str()));
+            tables::print_warnings(warnings, output);
+        }
+        None if !redaction.files.is_empty() => show_files(&redaction.files, output)?,
+        _ => {}
+    }
+
+    if has_rules && !redaction.other_files.is_empty() {
+        warn_of_other_files(redaction, output);
+    }
+    Ok(())
+}
+
+fn warn_of_other_files(redaction: &FileRedaction, output: &mut Output) {
+    let is_about_one_file = redaction.file.is_some();
+    if is_about_one_file {
+        let others = count(redaction.other_files.len() as u64, "other file", "other files");
+        output.warning(&format!("the series has {others}, which did not change"));
+        output.suggest("leave out the file's name, or name its table, to change them all");
+    } else {
+        let others = redaction.other_files.join(", ");
+        output.warning(&clean(&format!("these files of the dataset were not checked: {others}")));
     }
 }
 
@@ -345,7 +388,7 @@ fn show_files(files: &[RedactedFile], output: &mut Output) -> Result<(), Error> 
 }
 
 /// Prints a file's rules, with the number of rows that each has selected.
-pub(super) fn show(redaction: &FileRedaction, output: &mut Output) -> Result<(), Error> {
+pub(super) fn show_rules(redaction: &FileRedaction, output: &mut Output) -> Result<(), Error> {
     output.field("rules from", &clean(redaction.inherited_from.as_deref().unwrap_or_default()))?;
     for (index, rule) in redaction.rules.iter().enumerate() {
         let rows = rule.rows.map_or_default(|rows| format!(" (rows: {})", number(rows)));
@@ -356,10 +399,10 @@ pub(super) fn show(redaction: &FileRedaction, output: &mut Output) -> Result<(),
         }
     }
     for visible in &redaction.visible_values {
-        let shown = &visible.values[..visible.values.len().min(VALUES_SHOWN)];
-        let is_cut = visible.has_more || shown.len() < visible.values.len();
-        let more = if is_cut { "; … (--json lists more)" } else { "" };
-        let values = format!("{}: {}{more}", visible.column, shown.join("; "));
+        let first_values = &visible.values[..visible.values.len().min(VALUES_SHOWN)];
+        let has_more_values = visible.has_more || first_values.len() < visible.values.len();
+        let ellipsis = if has_more_values { "; … (--json lists more)" } else { "" };
+        let values = format!("{}: {}{ellipsis}", visible.column, first_values.join("; "));
         output.field("still shown", &clean(&values))?;
     }
     output.field("original has", &clean(&redaction.original_columns.join(", ")))?;

@@ -28,7 +28,7 @@ fn page() -> String {
     let mut command = definition();
     command.build();
     let mut page = HEAD.to_owned();
-    describe(&mut page, &command);
+    append_description(&mut page, &command);
     page.push_str(
         "Data goes to stdout and messages go to stderr. `--json` prints the API's JSON response; \
          the pages of a list are joined into one. Every list also takes `--csv` and `--jsonl`. \
@@ -43,18 +43,18 @@ fn page() -> String {
     );
 
     page.push_str("## Global options\n\n");
-    arguments(&mut page, command.get_arguments().filter(|arg| !arg.is_positional()));
+    append_argument_table(&mut page, command.get_arguments().filter(|arg| !arg.is_positional()));
     for subcommand in command.get_subcommands().filter(|subcommand| !subcommand.is_hide_set()) {
         let name = subcommand.get_name();
         if name == "help" {
             continue;
         }
-        section(&mut page, &format!("## dela {name}"), subcommand);
+        append_section(&mut page, &format!("## dela {name}"), subcommand);
         if let Some(after) = subcommand.get_after_long_help().or(subcommand.get_after_help()) {
             page.extend(["```text\n", &after.to_string(), "\n```\n\n"]);
         }
         for nested in subcommand.get_subcommands().filter(|nested| nested.get_name() != "help") {
-            section(&mut page, &format!("### dela {name} {}", nested.get_name()), nested);
+            append_section(&mut page, &format!("### dela {name} {}", nested.get_name()), nested);
         }
     }
 
@@ -64,15 +64,18 @@ fn page() -> String {
 }
 
 /// Appends the section of a command, such as `dela sources add`.
-fn section(page: &mut String, heading: &str, command: &Command) {
+fn append_section(page: &mut String, heading: &str, command: &Command) {
     page.extend([heading, "\n\n"]);
-    describe(page, command);
+    append_description(page, command);
     let usage = command.clone().render_usage().to_string();
     page.extend(["```\n", usage.trim_start_matches("Usage:").trim(), "\n```\n\n"]);
-    arguments(page, command.get_arguments().filter(|argument| !argument.is_global_set()));
+    append_argument_table(
+        page,
+        command.get_arguments().filter(|argument| !argument.is_global_set()),
+    );
 }
 
-fn describe(page: &mut String, command: &Command) {
+fn append_description(page: &mut String, command: &Command) {
     let about = command.get_long_about().or(command.get_about());
     let about = about.map_or_default(ToString::to_string);
     for paragraph in about.split("\n\n") {
@@ -81,13 +84,13 @@ fn describe(page: &mut String, command: &Command) {
     }
 }
 
-fn arguments<'a>(page: &mut String, arguments: impl Iterator<Item = &'a Arg>) {
+fn append_argument_table<'a>(page: &mut String, arguments: impl Iterator<Item = &'a Arg>) {
     let rows: Vec<String> = arguments
         .filter(|argument| {
             !argument.is_hide_set()
                 && !matches!(argument.get_action(), ArgAction::Help | ArgAction::Version)
         })
-        .map(row)
+        .map(argument_row)
         .collect();
     if rows.is_empty() {
         return;
@@ -97,28 +100,46 @@ fn arguments<'a>(page: &mut String, arguments: impl Iterator<Item = &'a Arg>) {
     page.push('\n');
 }
 
-fn row(argument: &Arg) -> String {
+fn argument_row(argument: &Arg) -> String {
+    let escape = |cell: String| cell.replace('|', "\\|");
+    format!("| `{}` | {} |\n", escape(syntax_of(argument)), escape(meaning_of(argument)))
+}
+
+/// Returns how an argument is written, such as `-o, --output <FILE>`.
+fn syntax_of(argument: &Arg) -> String {
     let short = argument.get_short().map_or_default(|short| format!("-{short}, "));
-    let mut name = short + &argument.get_long().map_or_default(|long| format!("--{long}"));
-    if argument.get_action().takes_values() {
-        let values = argument.get_value_names().unwrap_or_default();
-        let values: Vec<String> = values.iter().map(|value| format!("<{value}>")).collect();
-        let is_optional = argument.get_num_args().is_some_and(|range| range.min_values() == 0);
-        let values = values.join(" ");
-        let values = if is_optional { format!("[{values}]") } else { values };
-        name.push_str(if name.is_empty() { "" } else { " " });
-        name.push_str(&values);
+    let long = argument.get_long().map_or_default(|long| format!("--{long}"));
+    let flags = short + &long;
+    if !argument.get_action().takes_values() {
+        return flags;
     }
 
+    let value_names = argument.get_value_names().unwrap_or_default();
+    let placeholders: Vec<String> = value_names.iter().map(|name| format!("<{name}>")).collect();
+    let mut values = placeholders.join(" ");
+    let is_optional = argument.get_num_args().is_some_and(|range| range.min_values() == 0);
+    if is_optional {
+        values = format!("[{values}]");
+    }
+    if flags.is_empty() { values } else { format!("{flags} {values}") }
+}
+
+/// Returns an argument's help, with its possible values and its default.
+fn meaning_of(argument: &Arg) -> String {
     let mut meaning = argument.get_help().map_or_default(ToString::to_string);
-    let possible: Vec<String> = argument
+    if !argument.get_action().takes_values() {
+        return meaning;
+    }
+
+    let possible_values: Vec<String> = argument
         .get_possible_values()
         .iter()
         .filter(|value| !value.is_hide_set())
         .map(|value| format!("`{}`", value.get_name()))
         .collect();
-    if argument.get_action().takes_values() && !possible.is_empty() {
-        write!(meaning, ": {}", possible.join(", ")).expect("writing to a String cannot fail");
+    if !possible_values.is_empty() {
+        write!(meaning, ": {}", possible_values.join(", "))
+            .expect("writing to a String cannot fail");
     }
 
     let defaults: Vec<String> = argument
@@ -127,10 +148,9 @@ fn row(argument: &Arg) -> String {
         .filter(|value| !value.is_empty())
         .map(|value| format!("`{}`", value.to_string_lossy()))
         .collect();
-    if argument.get_action().takes_values() && !defaults.is_empty() {
+    if !defaults.is_empty() {
         write!(meaning, "; default {}", defaults.join(", "))
             .expect("writing to a String cannot fail");
     }
-
-    format!("| `{}` | {} |\n", name.replace('|', "\\|"), meaning.replace('|', "\\|"))
+    meaning
 }

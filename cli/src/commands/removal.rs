@@ -1,8 +1,12 @@
 //! `dela remove` and `dela put --remove`, and the subcommands of `dela links` for the links that a removal pauses.
 
+use std::collections::BTreeSet;
+
 use clap::Args;
 use dela_catalogue::calendar::Day;
-use dela_protocol::api::{FormerFederation, JobState, KeptBackup, PausedLinkList, TroubleKind};
+use dela_protocol::api::{
+    FormerFederation, JobState, KeptBackup, PausedLinkList, RemovalReport, TroubleKind,
+};
 use dela_protocol::id::FederationId;
 
 use super::federation::confirm::ConfirmArgs;
@@ -14,6 +18,13 @@ use crate::output::{Cut, Left, Output, Table, clean};
 
 const FOLLOW_REMOVAL: &str = "other nodes delete their copies when they learn of this; `dela \
                               replicas removals` shows which have confirmed";
+
+/// What becomes of a removed file.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum RemovalMode {
+    ToTrash,
+    Permanent,
+}
 
 /// The options of `dela put --remove`.
 #[derive(Debug, Args)]
@@ -55,14 +66,14 @@ pub(crate) struct RemoveArgs {
 impl RemoveArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.writing_client(&self.token, output);
-        let dataset = if self.personal_data {
-            self.dataset.resolve_for_deletion(&client)?
+        let (dataset, mode) = if self.personal_data {
+            (self.dataset.resolve_for_deletion(&client)?, RemovalMode::Permanent)
         } else {
-            self.dataset.resolve_own(&client)?
+            (self.dataset.resolve_own(&client)?, RemovalMode::ToTrash)
         };
         let removal =
             RemovalArgs { edition: self.edition.clone(), personal_data: self.personal_data };
-        removal.run(&client, (&dataset, &self.name), !self.personal_data, &self.confirm, output)
+        removal.run(&client, &dataset, &self.name, mode, &self.confirm, output)
     }
 }
 
@@ -70,91 +81,59 @@ impl RemovalArgs {
     pub(super) fn run(
         &self,
         client: &Client,
-        (dataset, name): (&str, &str),
-        to_trash: bool,
+        dataset: &str,
+        name: &str,
+        mode: RemovalMode,
         confirm: &ConfirmArgs,
         output: &mut Output,
     ) -> Result<(), Error> {
-        let edition = self
-            .edition
-            .as_ref()
-            .map(|named| named.resolve(client, dataset, Some(name)))
-            .transpose()?;
-
-        let shown = clean(name);
-        let (what, extent) = match edition {
-            Some(_) => (format!("one edition of {shown}"), ""),
-            None => (shown.into_owned(), " and all its editions"),
+        let edition = match &self.edition {
+            Some(edition) => Some(edition.resolve(client, dataset, Some(name))?),
+            None => None,
         };
-        let deletion = if to_trash {
-            format!("move {what}{extent} to the trash")
-        } else {
-            format!("permanently delete {what}{extent}")
+        let subject = match edition {
+            Some(_) => format!("one edition of {}", clean(name)),
+            None => clean(name).into_owned(),
         };
-        let mut consequences = vec![deletion.as_str()];
-        if self.personal_data {
-            consequences.push("also delete the same bytes from your other datasets and the trash");
-        }
 
-        confirm_despite_twin(client, confirm, output)?;
-        confirm.ask(&consequences, None, output)?;
+        confirm_if_second_node_exists(client, confirm, output)?;
+        confirm.ask(&self.consequences(&subject, mode), output)?;
 
+        let to_trash = mode == RemovalMode::ToTrash;
         let report = client.remove_file(dataset, name, edition, self.personal_data, to_trash)?;
         if report.is_in_trash {
-            output.done(&format!("Moved {what} to the trash"))?;
+            output.done(&format!("Moved {subject} to the trash"))?;
             output.suggest(&format!("to undo this, run `dela trash restore '{}'`", clean(name)));
         } else {
-            output.done(&format!("Removed {what}"))?;
-        }
-        let places: std::collections::BTreeSet<_> =
-            report.editions.iter().map(|edition| (edition.dataset, &edition.name)).collect();
-        if places.len() > 1 {
-            for (dataset, name) in &places {
-                output.say(&format!("deleted from {} in dataset {}", clean(name), dataset.short()));
-            }
+            output.done(&format!("Removed {subject}"))?;
         }
 
-        if report.is_pending {
-            output.warning(
-                "this node no longer serves the file, but cannot publish now; it updates the \
-                 catalogue as soon as it can, and `dela status` shows why it waits",
-            );
-        }
-        for former in &report.former_federations {
-            output.warning(&former_federation(former));
-        }
-        if report.is_link_paused {
-            output.warning(&format!(
-                "the link that delivered the file is paused; correct the file there, then run \
-                 `dela links resume {dataset}`"
-            ));
-        }
-
-        // Nodes before 0.3.0 have no jobs. `dela doctor` lists a stopped job too.
-        for job in client.jobs().map_or_default(|list| list.value.jobs) {
-            let is_its_file = places.iter().any(|(dataset, name)| {
-                job.definition.dataset == dataset.to_string() && job.label() == **name
-            });
-            if is_its_file && job.is(JobState::Removed) {
-                output.warning(&format!(
-                    "the job that delivers {} has stopped; correct its source, then run `dela job \
-                     set {} --resume`",
-                    clean(job.label()),
-                    clean(&job.id)
-                ));
-            }
-        }
-
+        show_side_effects(&report, dataset, output);
+        warn_of_stopped_jobs(client, &report, output);
         output.suggest(FOLLOW_REMOVAL);
         if self.personal_data {
             warn_of_backups(&report.backups, output);
         }
         Ok(())
     }
+
+    fn consequences(&self, subject: &str, mode: RemovalMode) -> Vec<String> {
+        let extent = if self.edition.is_some() { "" } else { " and all its editions" };
+        let mut consequences = vec![match mode {
+            RemovalMode::ToTrash => format!("move {subject}{extent} to the trash"),
+            RemovalMode::Permanent => format!("permanently delete {subject}{extent}"),
+        }];
+        if self.personal_data {
+            consequences.push(
+                "also delete the same bytes from your other datasets and the trash".to_owned(),
+            );
+        }
+        consequences
+    }
 }
 
 /// Asks before a removal, or warns of it, if a peer reports a second node with the agency's keys.
-pub(super) fn confirm_despite_twin(
+pub(super) fn confirm_if_second_node_exists(
     client: &Client,
     confirm: &ConfirmArgs,
     output: &mut Output,
@@ -169,17 +148,63 @@ pub(super) fn confirm_despite_twin(
     confirm.ask_or_warn(&[consequence], output)
 }
 
+fn show_side_effects(report: &RemovalReport, dataset: &str, output: &mut Output) {
+    let affected_files: BTreeSet<_> =
+        report.editions.iter().map(|edition| (edition.dataset, &edition.name)).collect();
+    if affected_files.len() > 1 {
+        for (dataset, name) in affected_files {
+            output.say(&format!("deleted from {} in dataset {}", clean(name), dataset.short()));
+        }
+    }
+
+    if report.is_pending {
+        output.warning(
+            "this node no longer serves the file, but cannot publish now; it updates the \
+             catalogue as soon as it can, and `dela status` shows why it waits",
+        );
+    }
+    for former in &report.former_federations {
+        output.warning(&describe_former_federation(former));
+    }
+    if report.is_link_paused {
+        output.warning(&format!(
+            "the link that delivered the file is paused; correct the file there, then run \
+             `dela links resume {dataset}`"
+        ));
+    }
+}
+
+fn warn_of_stopped_jobs(client: &Client, report: &RemovalReport, output: &mut Output) {
+    // Nodes before 0.3.0 have no jobs. `dela doctor` lists a stopped job too.
+    let Ok(list) = client.jobs() else { return };
+    for job in list.value.jobs {
+        let delivers_removed_file = report.editions.iter().any(|removed| {
+            job.definition.dataset == removed.dataset.to_string() && job.label() == removed.name
+        });
+        if delivers_removed_file && job.is(JobState::Removed) {
+            output.warning(&format!(
+                "the job that delivers {} has stopped; correct its source, then run `dela job \
+                 set {} --resume`",
+                clean(job.label()),
+                clean(&job.id)
+            ));
+        }
+    }
+}
+
 fn warn_of_backups(backups: &[KeptBackup], output: &mut Output) {
     for KeptBackup { path, until, .. } in backups {
-        let until =
-            until.map_or_else(|| "you delete it".to_owned(), |it| format!("about {}", Day::of(it)));
+        let until = match until {
+            Some(time) => format!("about {}", Day::of(*time)),
+            None => "you delete it".to_owned(),
+        };
         output.warning(&format!("the backup {} may have the data until {until}", clean(path)));
     }
     output.suggest("earlier backups contain the file: make a new one, and delete them");
 }
 
 /// Describes whether a removal has reached a federation that the agency has left.
-pub(super) fn former_federation(former: &FormerFederation) -> String {
+pub(super) fn describe_former_federation(former: &FormerFederation) -> String {
     let state = if former.is_delivered {
         "has received the removal, but its nodes do not confirm it"
     } else {

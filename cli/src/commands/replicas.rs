@@ -48,7 +48,7 @@ impl ReplicasArgs {
             Some(ReplicasSubcommand::Exclude(args)) => args.run(global, output),
             None => {
                 let client = global.writing_client(&self.token, output);
-                let answer = client.replicas().map_err(explain)?;
+                let answer = client.replicas().map_err(explain_if_too_old)?;
                 if output.is_json() {
                     return Ok(output.json(&answer.json)?);
                 }
@@ -63,12 +63,12 @@ impl ReplicasArgs {
 }
 
 /// Converts a client error, and recognises a node that predates replicas by its missing routes.
-fn explain(error: ClientError) -> Error {
+fn explain_if_too_old(error: ClientError) -> Error {
     Error::or_too_old(error, "hold replicas or to report on them")
 }
 
 /// Returns a state or a reason from the API as plain words.
-fn spaced(word: &str) -> String {
+fn without_hyphens(word: &str) -> String {
     word.replace('-', " ")
 }
 
@@ -79,7 +79,7 @@ fn show_own(own: &OwnReplicas, target: u64, output: &mut Output) -> Result<(), E
         output.field("target", &format!("{target} other agencies for each file"))?;
         let reasons = own.shortfalls.iter();
         let reasons: Vec<String> = reasons
-            .map(|(reason, files)| format!("{}: {}", spaced(reason), number(*files)))
+            .map(|(reason, files)| format!("{}: {}", without_hyphens(reason), number(*files)))
             .collect();
         let below = match own.below_target {
             0 => "none".to_owned(),

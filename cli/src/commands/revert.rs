@@ -42,14 +42,14 @@ impl RevertArgs {
 
         // Editions are listed newest first, so the one at index 1 is the previous one.
         let edition = match (&self.edition, file.editions.get(1)) {
-            (Some(named), _) => named.among(core::slice::from_ref(file), None)?,
+            (Some(named), _) => named.resolve_among(core::slice::from_ref(file), None)?,
             (None, Some(previous)) => previous.file,
             (None, None) => {
                 let error = Error::not_found(format!("{} has no earlier edition", file.name));
                 return Err(error.hint("`dela trash` lists the editions that are no longer public"));
             }
         };
-        revert(&client, (&dataset, &file.name), &edition, self.force, output)
+        revert(&client, &dataset, &file.name, &edition, self.force, output)
     }
 
     fn choose_file<'a>(&self, files: &'a [DataFile]) -> Result<&'a DataFile, Error> {
@@ -74,7 +74,8 @@ impl RevertArgs {
 
 pub(super) fn revert(
     client: &Client,
-    (dataset, name): (&str, &str),
+    dataset: &str,
+    name: &str,
     edition: &FileId,
     force: bool,
     output: &mut Output,
@@ -84,5 +85,5 @@ pub(super) fn revert(
         return Ok(output.json(&answer.json)?);
     }
     output.done(&format!("The earlier edition of {} is current again", clean(name)))?;
-    Ok(tables::outlines(&answer.value.edition, None, output)?)
+    Ok(tables::print_outlines(&answer.value.edition, output)?)
 }

@@ -20,7 +20,9 @@ use crate::args::Global;
 use crate::client::{Answer, Client, ClientError, RowColumn, RowPage, TableName, in_short_form};
 use crate::error::Error;
 use crate::lookup::{DatasetName, EditionName};
-use crate::output::{Cut, Output, Right, Table, clean, count, localised, number, shorten, width};
+use crate::output::{
+    Cut, Output, Right, Table, clean, count, localised, number, shell_word, shorten, width,
+};
 
 /// The default number of rows, which fits on one screen.
 const DEFAULT_ROWS: u64 = 20;
@@ -146,20 +148,22 @@ struct Caveats {
 
 /// Returns a remedy as an argument of `--where`, in the quotes of a shell.
 fn as_condition(remedy: &Remedy) -> Option<String> {
-    let (column, word, value) = match remedy.parameter.rsplit_once("__")? {
+    // A parameter has the form `COLUMN__OPERATOR`. "Not null" is written as `COLUMN!=`.
+    let (column, operator, value) = match remedy.parameter.rsplit_once("__")? {
         (column, "isnotnull") => (column, "differs", ""),
-        (column, word) => (column, word, &*remedy.value),
+        (column, operator) => (column, operator, &*remedy.value),
     };
-    let signs = OPERATORS.iter().rev().chain(&LIST_OPERATORS);
-    let (sign, _) = signs.into_iter().find(|(_, known)| *known == word)?;
+    // The usual sign for an operator is the last one listed.
+    let mut signs = OPERATORS.iter().rev().chain(&LIST_OPERATORS);
+    let (sign, _) = signs.find(|(_, name)| *name == operator)?;
+
     let condition = format!("\"{column}\"{sign}{value}");
     // A control character can be neither shown nor pasted.
-    (!condition.contains(char::is_control))
-        .then(|| format!("'{}'", condition.replace('\'', r"'\''")))
+    if condition.contains(char::is_control) { None } else { Some(shell_word(&condition)) }
 }
 
 impl Caveats {
-    fn of(answer: &Answer<RowPage>, table: TableName<'_>) -> Self {
+    fn from_page(answer: &Answer<RowPage>, table: TableName<'_>) -> Self {
         let sources = matches!(table, TableName::Combined(_)).then(|| answer.extension());
         Self { sources, ..answer.extension() }
     }
@@ -169,14 +173,40 @@ impl Caveats {
         self.matching_rows == Some(0)
     }
 
+    fn print_totals(&self, columns: &[RowColumn], output: &mut Output) {
+        let mut totals = Vec::new();
+        for column in columns {
+            if let Some(total) = self.totals.get(&column.name) {
+                totals.push(format!("{} {}", clean(&column.name), format_cell(total.get())));
+            }
+        }
+        if !totals.is_empty() {
+            output.say(&format!("total of all matching rows: {}", totals.join(", ")));
+        }
+    }
+
+    fn print_source_file(&self, output: &mut Output) {
+        if let (Some(file), Some(edition)) = (&self.file, self.edition) {
+            let parts = match self.parts.len() as u64 {
+                0 => String::new(),
+                parts => format!(" ({})", count(parts, "part", "parts")),
+            };
+            output.say(&format!("source: {}{parts}, edition {edition}", clean(file)));
+        }
+        if let Some(table_name) = self.part_of.as_ref().and_then(|table| table["name"].as_str()) {
+            output.say(&format!("the file is one part of the table {}", clean(table_name)));
+        }
+    }
+
     fn print(&self, table: TableName<'_>, output: &mut Output) {
         for warning in &self.warnings {
             output.warning(&localised(&warning.message, output.language()));
             for remedy in &warning.remedies {
                 let Some(condition) = as_condition(remedy) else { continue };
-                let selects = remedy.parameter.ends_with("__exact");
-                let others = if selects { " as the only filter on that column" } else { "" };
-                output.suggest(&format!("use --where {condition}{others}"));
+                let is_exact_match = remedy.parameter.ends_with("__exact");
+                let qualifier =
+                    if is_exact_match { " as the only filter on that column" } else { "" };
+                output.suggest(&format!("use --where {condition}{qualifier}"));
             }
         }
         if self.warnings.iter().any(|warning| warning.is(WarningCode::OneOfSeveral)) {
@@ -223,45 +253,69 @@ const OPERATORS: [(&str, &str); 10] = [
 /// The operators that take a list. They count only if there is no other, since names contain them.
 const LIST_OPERATORS: [(&str, &str); 2] = [(" not in ", "notin"), (" in ", "in")];
 
+/// The three parts of a condition such as `kommun=Umeå`.
+struct Comparison<'t> {
+    column: &'t str,
+    /// The operator's name in the API.
+    operator: &'static str,
+    value: &'t str,
+}
+
+impl<'t> Comparison<'t> {
+    fn parse(text: &'t str) -> Option<Self> {
+        // A column name that contains an operator must be quoted.
+        if let Some(after_quote) = text.strip_prefix('"')
+            && let Some((column, after_column)) = after_quote.split_once('"')
+        {
+            return Some(Self { column, ..Self::split_at_operator(after_column)? });
+        }
+        Self::split_at_operator(text)
+    }
+
+    fn split_at_operator(text: &'t str) -> Option<Self> {
+        for (position, _) in text.char_indices() {
+            let (column, after_column) = text.split_at(position);
+            for (sign, operator) in OPERATORS {
+                if let Some(value) = after_column.strip_prefix(sign) {
+                    return Some(Self { column: column.trim(), operator, value: value.trim() });
+                }
+            }
+        }
+        Self::split_at_list_operator(text)
+    }
+
+    fn split_at_list_operator(text: &'t str) -> Option<Self> {
+        let lower_case = text.to_ascii_lowercase();
+        LIST_OPERATORS.into_iter().find_map(|(sign, operator)| {
+            let (column, after_column) = text.split_at(lower_case.find(sign)?);
+            let value = after_column.get(sign.len()..)?;
+            Some(Self { column: column.trim(), operator, value: value.trim() })
+        })
+    }
+}
+
 impl FromStr for Condition {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
         let text = text.trim();
-        // A column name that contains an operator must be quoted.
-        let quoted = text.strip_prefix('"').and_then(|rest| rest.split_once('"'));
-        let (begins, rest) = quoted.unwrap_or(("", text));
-
-        let mut places = rest.char_indices().map(|(place, _)| rest.split_at(place));
-        let found = places.find_map(|(name, rest)| {
-            let (sign, word) = OPERATORS.iter().find(|(sign, _)| rest.starts_with(sign))?;
-            Some((name.trim(), *word, rest.get(sign.len()..)?.trim()))
-        });
-        let found = found.or_else(|| {
-            LIST_OPERATORS.iter().find_map(|(sign, word)| {
-                let (name, rest) = rest.split_at(rest.to_ascii_lowercase().find(sign)?);
-                Some((name.trim(), *word, rest.get(sign.len()..)?.trim()))
-            })
-        });
-
-        let name = |name: &str| if quoted.is_some() { begins.to_owned() } else { name.to_owned() };
-        match found.map(|(column, word, value)| (name(column), word, value)) {
-            // The API's grouping parameters: `datum__groupby=month`, `belopp__sum`.
-            Some((column, "exact", period))
+        match Comparison::parse(text) {
+            // The API's grouping parameters are passed on: `datum__groupby=month`, `belopp__sum`.
+            Some(Comparison { column, operator: "exact", value: period })
                 if column.ends_with("__groupby") && !period.is_empty() =>
             {
-                Ok(Self { parameter: column, value: period.to_owned() })
+                Ok(Self { parameter: column.to_owned(), value: period.to_owned() })
             }
             None if is_grouping_parameter(text) => {
                 Ok(Self { parameter: text.to_owned(), value: grouping::SET.to_owned() })
             }
-            Some((column, word, value)) if !column.is_empty() => {
-                let word = match (word, value) {
+            Some(Comparison { column, operator, value }) if !column.is_empty() => {
+                let operator = match (operator, value) {
                     ("exact", "") => "isnull",
                     ("differs", "") => "isnotnull",
-                    _ => word,
+                    _ => operator,
                 };
-                Ok(Self { parameter: format!("{column}__{word}"), value: value.to_owned() })
+                Ok(Self { parameter: format!("{column}__{operator}"), value: value.to_owned() })
             }
             _ => Err(
                 "expected a column, an operator and a value, such as 'kommun=Umeå' or 'antal>=5'"
@@ -273,265 +327,278 @@ impl FromStr for Condition {
 
 impl RowsArgs {
     pub(crate) fn run(mut self, global: &Global, output: &mut Output) -> Result<(), Error> {
-        self.file = self.file.or(self.dataset.take_file());
+        self.file = self.file.or(self.dataset.take_file_from_url());
         let format = self.download_format(output)?;
         let client = global.client();
-        let name = &self.dataset.table_name(&client, self.combined.spec)?;
+        let id_or_iri = self.dataset.table_name(&client, self.combined.spec)?;
         if let Some(edition) = &self.edition {
-            self.edition_hash = Some(edition.resolve(&client, name, self.file.as_deref())?);
+            self.edition_hash = Some(edition.resolve(&client, &id_or_iri, self.file.as_deref())?);
         }
 
-        let CombinedArgs { spec, complete, table_version, .. } = &self.combined;
-        // If the name fits both, `--complete` has always meant the specification.
-        let names_file = self.file.is_some() || self.table.is_some();
-        let is_combined = *spec
-            || (table_version.is_some() && self.edition.is_none())
-            || (*complete && !names_file && is_specification(&client, name));
-        if !is_combined {
-            let id = match &self.dataset {
-                DatasetName::Title(_) => Ok(name.clone()),
-                other => other.resolve(&client),
-            };
-            match id.and_then(|id| self.query(&client, TableName::Dataset(&id), format, output)) {
-                Err(error) if error.is_not_found && is_specification(&client, name) => {}
+        if !self.flags_select_combined_table(&client, &id_or_iri) {
+            match self.query_dataset(&client, &id_or_iri, format, output) {
+                // The name is not a dataset's but a specification's, so its combined table is queried.
+                Err(error) if error.is_not_found && is_specification(&client, &id_or_iri) => {}
                 result => return result,
             }
         }
-        self.query(&client, TableName::Combined(name), format, output)
+        self.query(&client, TableName::Combined(&id_or_iri), format, output)
+    }
+
+    fn flags_select_combined_table(&self, client: &Client, id_or_iri: &str) -> bool {
+        let pins_combined_version = self.combined.table_version.is_some() && self.edition.is_none();
+        if self.combined.spec || pins_combined_version {
+            return true;
+        }
+        // If the name fits both a dataset and a specification, `--complete` means the specification.
+        let names_file = self.file.is_some() || self.table.is_some();
+        self.combined.complete && !names_file && is_specification(client, id_or_iri)
+    }
+
+    fn query_dataset(
+        &self,
+        client: &Client,
+        id_or_iri: &str,
+        format: Option<Format>,
+        output: &mut Output,
+    ) -> Result<(), Error> {
+        let id = match &self.dataset {
+            // A title has already been resolved to an id.
+            DatasetName::Title(_) => id_or_iri.to_owned(),
+            other => other.resolve(client)?,
+        };
+        self.query(client, TableName::Dataset(&id), format, output)
     }
 
     fn query(
         &self,
         client: &Client,
         table: TableName<'_>,
-        format: Option<Format>,
+        download_format: Option<Format>,
         output: &mut Output,
     ) -> Result<(), Error> {
-        if let Some(format) = format {
+        if let Some(format) = download_format {
             return self.download(client, table, format, output);
         }
 
         let default_limit = if output.is_json() { None } else { Some(DEFAULT_ROWS) };
-        let limit = self.limit.or(default_limit);
+        let parameters = self.parameters(self.limit.or(default_limit), self.offset);
         // A program that reads the JSON gets the whole lists of sources.
-        let is_whole = output.is_json();
-        let request = || fetch_page(client, table, &self.parameters(limit, self.offset), is_whole);
+        let needs_all_sources = output.is_json();
+        let request = || fetch_page(client, table, &parameters, needs_all_sources);
         let answer = match table {
             TableName::Dataset(_) => request()?,
             TableName::Combined(_) => output.with_spinner("waiting for the node", request)?,
         };
-        let caveats = Caveats::of(&answer, table);
+        let page = &answer.value;
+        let caveats = Caveats::from_page(&answer, table);
 
         if output.is_json() {
             output.json(&answer.json)?;
-            let printed = answer.value.rows.len() as u64;
-            let available = answer.value.total.saturating_sub(self.offset.unwrap_or_default());
-            if printed < available.min(limit.unwrap_or(u64::MAX)) {
-                output.warning(&format!(
-                    "this page has {} of {} rows; --jsonl prints all of them",
-                    number(printed),
-                    number(answer.value.total)
-                ));
-            }
-        } else if !answer.value.rows.is_empty() {
-            print_page(&answer.value, output)?;
-            self.print_summary(&answer.value, &caveats, output);
+            self.warn_if_page_is_short(page, output);
+        } else if !page.rows.is_empty() {
+            print_page(page, output)?;
+            self.print_summary(page, &caveats, output);
         }
-
         if !output.is_json() || caveats.partial {
             caveats.print(table, output);
         }
-        self.require_rows(table, if caveats.has_no_rows() { 0 } else { answer.value.total })
+
+        if page.total == 0 || caveats.has_no_rows() {
+            return Err(self.no_rows_error(table));
+        }
+        Ok(())
+    }
+
+    fn warn_if_page_is_short(&self, page: &RowPage, output: &mut Output) {
+        let available = page.total.saturating_sub(self.offset.unwrap_or_default());
+        let requested = available.min(self.limit.unwrap_or(u64::MAX));
+        let received = page.rows.len() as u64;
+        if received < requested {
+            output.warning(&format!(
+                "this page has {} of {} rows; --jsonl prints all of them",
+                number(received),
+                number(page.total)
+            ));
+        }
     }
 
     /// Returns the query parameters for the node.
-    fn parameters(&self, limit: Option<u64>, after: Option<u64>) -> Vec<(&str, String)> {
+    fn parameters(&self, limit: Option<u64>, offset: Option<u64>) -> Vec<(&str, String)> {
         let mut parameters: Vec<(&str, String)> = Vec::new();
         if !self.words.is_empty() {
             parameters.push(("_search", self.words.join(" ")));
         }
-        let conditions = self.conditions.iter();
-        parameters.extend(
-            conditions.map(|condition| (condition.parameter.as_str(), condition.value.clone())),
-        );
-        parameters.extend(self.grouping.parameters());
-
-        parameters.extend(self.sort.as_deref().map(|column| match column.strip_prefix('-') {
-            Some(column) => ("_sort_desc", column.to_owned()),
-            None => ("_sort", column.to_owned()),
-        }));
-        parameters.extend(self.then_sort.iter().map(|column| match column.strip_prefix('-') {
-            Some(column) => ("_then_sort_desc", column.to_owned()),
-            None => ("_then_sort", column.clone()),
-        }));
-
-        let numbers = [("_limit", limit), ("_after", after), ("_table", self.table)];
-        let numbers = numbers.into_iter().filter_map(|(name, n)| Some((name, n?.to_string())));
-        let texts = [
-            ("_columns", &self.columns),
-            ("_file", &self.file),
-            ("_version", &self.combined.table_version),
-        ];
-        let texts = texts.into_iter().filter_map(|(name, text)| Some((name, text.clone()?)));
-        parameters.extend(numbers.chain(texts));
-
-        if let Some(hash) = self.edition_hash {
-            parameters.push(("_edition", hash.to_string()));
+        for condition in &self.conditions {
+            parameters.push((&condition.parameter, condition.value.clone()));
         }
-        let flags = [
-            ("_typed", self.typed),
-            ("_complete", self.combined.complete),
-            ("_strict", self.combined.strict),
+        parameters.extend(self.grouping.parameters());
+        parameters.extend(self.sort_parameters());
+
+        let flag_value = |is_set: bool| is_set.then(|| "true".to_owned());
+        let optional_parameters = [
+            ("_limit", limit.map(|rows| rows.to_string())),
+            ("_after", offset.map(|rows| rows.to_string())),
+            ("_table", self.table.map(|index| index.to_string())),
+            ("_columns", self.columns.clone()),
+            ("_file", self.file.clone()),
+            ("_version", self.combined.table_version.clone()),
+            ("_edition", self.edition_hash.map(|hash| hash.to_string())),
+            ("_typed", flag_value(self.typed)),
+            ("_complete", flag_value(self.combined.complete)),
+            ("_strict", flag_value(self.combined.strict)),
         ];
-        for (name, is_set) in flags {
-            if is_set {
-                parameters.push((name, "true".to_owned()));
+        for (name, value) in optional_parameters {
+            if let Some(value) = value {
+                parameters.push((name, value));
             }
         }
         parameters
     }
 
-    /// Fetches the caveats of a download. Its format cannot carry them, so this requests one row as
-    /// JSON.
-    fn caveats(&self, client: &Client, table: TableName<'_>) -> Result<Caveats, Error> {
-        let row = fetch_page(client, table, &self.parameters(Some(1), None), false)?;
-        Ok(Caveats::of(&row, table))
+    fn sort_parameters(&self) -> impl Iterator<Item = (&str, String)> {
+        let primary = self.sort.iter().map(|column| match column.strip_prefix('-') {
+            Some(column) => ("_sort_desc", column.to_owned()),
+            None => ("_sort", column.clone()),
+        });
+        let tie_breakers = self.then_sort.iter().map(|column| match column.strip_prefix('-') {
+            Some(column) => ("_then_sort_desc", column.to_owned()),
+            None => ("_then_sort", column.clone()),
+        });
+        primary.chain(tie_breakers)
     }
 
-    fn require_rows(&self, table: TableName<'_>, total: u64) -> Result<(), Error> {
-        if total > 0 {
-            return Ok(());
-        }
-        let error = Error::refused("no rows found");
-        Err(error.hint(match table {
-            _ if self.conditions.iter().any(|condition| condition.value.contains(',')) => {
-                "to match one of several values, write a condition such as 'kommun in Umeå,Luleå'"
-            }
-            _ if self.words.iter().any(|word| word.contains(['=', '<', '>'])) => {
-                "words are searched for as text; put --where before a condition"
-            }
-            _ if !self.words.is_empty() || !self.conditions.is_empty() => {
-                "remove a condition or a word; without any, all rows match"
-            }
-            TableName::Dataset(_) => {
-                "the table is empty; select another with `--file` or `--table`"
-            }
-            TableName::Combined(_) => "share a file that follows it with `dela put --conforms-to`",
-        }))
+    /// Fetches the caveats of a download. Its format cannot carry them, so this requests one row as
+    /// JSON.
+    fn fetch_caveats(&self, client: &Client, table: TableName<'_>) -> Result<Caveats, Error> {
+        let row = fetch_page(client, table, &self.parameters(Some(1), None), false)?;
+        Ok(Caveats::from_page(&row, table))
+    }
+
+    fn no_rows_error(&self, table: TableName<'_>) -> Error {
+        let has_list_as_value =
+            self.conditions.iter().any(|condition| condition.value.contains(','));
+        let has_condition_as_word = self.words.iter().any(|word| word.contains(['=', '<', '>']));
+        let is_filtered = !self.words.is_empty() || !self.conditions.is_empty();
+
+        let hint = if has_list_as_value {
+            "to match one of several values, write a condition such as 'kommun in Umeå,Luleå'"
+        } else if has_condition_as_word {
+            "words are searched for as text; put --where before a condition"
+        } else if is_filtered {
+            "remove a condition or a word; without any, all rows match"
+        } else if matches!(table, TableName::Combined(_)) {
+            "share a file that follows it with `dela put --conforms-to`"
+        } else {
+            "the table is empty; select another with `--file` or `--table`"
+        };
+        Error::refused("no rows found").hint(hint)
     }
 
     fn print_summary(&self, page: &RowPage, caveats: &Caveats, output: &mut Output) {
-        let before = self.offset.unwrap_or_default();
-        let last = before + u64::try_from(page.rows.len()).unwrap_or_default();
-        let rows = if before == 0 && last == page.total {
+        let offset = self.offset.unwrap_or_default();
+        let last_row = offset + page.rows.len() as u64;
+        let has_all_rows = offset == 0 && last_row == page.total;
+        let rows = if has_all_rows {
             count(page.total, "row", "rows")
         } else {
-            format!("rows {} to {} of {}", number(before + 1), number(last), number(page.total))
+            format!("rows {} to {} of {}", number(offset + 1), number(last_row), number(page.total))
         };
         output.say(&rows);
+        caveats.print_totals(&page.columns, output);
+        caveats.print_source_file(output);
 
-        let totals = page.columns.iter().filter_map(|column| {
-            let total = caveats.totals.get(&column.name)?;
-            Some(format!("{} {}", clean(&column.name), shown(total.get())))
-        });
-        let totals: Vec<String> = totals.collect();
-        if !totals.is_empty() {
-            output.say(&format!("total of all matching rows: {}", totals.join(", ")));
-        }
-
-        if let Some(file) = &caveats.file
-            && let Some(edition) = caveats.edition
-        {
-            let parts = match caveats.parts.len() as u64 {
-                0 => String::new(),
-                parts => format!(" ({})", count(parts, "part", "parts")),
-            };
-            output.say(&format!("source: {}{parts}, edition {edition}", clean(file)));
-        }
-        if let Some(table) = caveats.part_of.as_ref().and_then(|table| table["name"].as_str()) {
-            output.say(&format!("the file is one part of the table {}", clean(table)));
-        }
-
-        if last < page.total {
-            let edition = caveats.edition.map(|hash| format!(" --edition {hash}"));
-            let version = caveats.version.as_ref().map(|hash| format!(" --table-version {hash}"));
-            let pin: String = edition.into_iter().chain(version).collect();
+        if last_row < page.total {
+            // These flags make the next page come from the same version of the table.
+            let edition_flag = caveats.edition.map_or_default(|hash| format!(" --edition {hash}"));
+            let version_flag =
+                caveats.version.as_ref().map_or_default(|hash| format!(" --table-version {hash}"));
+            let pin = edition_flag + &version_flag;
             output.suggest(&format!(
-                "`--offset {last}{pin}` shows the next rows, and `--csv` prints all of them"
+                "`--offset {last_row}{pin}` shows the next rows, and `--csv` prints all of them"
             ));
         }
     }
 }
 
 /// Prints the basis of a result: one line for all rows, and one for each publisher with doubts.
-pub(super) fn print_basis(basis: &[PublisherBasis], notes: &[Warning], output: &mut Output) {
-    let Some(first) = basis.first() else { return };
-    let counts = |publisher: &PublisherBasis| {
-        let counts = publisher.counts().filter(|(name, rows)| *rows > 0 || *name == "used");
-        counts
-            .map(|(name, rows)| format!("{} {name}", count(rows, "row", "rows")))
-            .collect::<Vec<_>>()
-    };
+pub(super) fn print_basis(publishers: &[PublisherBasis], notes: &[Warning], output: &mut Output) {
+    let Some(first) = publishers.first() else { return };
 
-    let mut parts = counts(&PublisherBasis::total(basis));
-    if basis.iter().all(|publisher| publisher.days == first.days) {
-        parts.extend(first.days.iter().map(|days| days.replace('/', " to ")));
+    let mut summary = describe_row_counts(&PublisherBasis::total(publishers));
+    let all_cover_same_days = publishers.iter().all(|publisher| publisher.days == first.days);
+    if all_cover_same_days {
+        // Each range of days is an ISO 8601 interval, `START/END`.
+        summary.extend(first.days.iter().map(|range| range.replace('/', " to ")));
     }
-    output.say(&clean(&format!("basis: {}", parts.join(", "))));
+    output.say(&clean(&format!("basis: {}", summary.join(", "))));
     for note in notes {
         output.say(&clean(&format!("basis: {}", localised(&note.message, output.language()))));
     }
 
-    for doubted in basis.iter().filter(|publisher| publisher.doubtful() > 0) {
-        if let Some(name) = doubted.publisher.as_ref().or(doubted.table.as_ref()) {
-            output.say(&clean(&format!("{name}: {}", counts(doubted).join(", "))));
+    for basis in publishers {
+        let has_doubtful_rows = basis.doubtful() > 0;
+        if has_doubtful_rows && let Some(name) = basis.publisher.as_ref().or(basis.table.as_ref()) {
+            output.say(&clean(&format!("{name}: {}", describe_row_counts(basis).join(", "))));
         }
     }
+}
+
+/// Returns phrases such as `12 rows used`. Of the counts that are zero, only that one is included.
+fn describe_row_counts(basis: &PublisherBasis) -> Vec<String> {
+    basis
+        .counts()
+        .filter(|(label, rows)| *rows > 0 || *label == "used")
+        .map(|(label, rows)| format!("{} {label}", count(rows, "row", "rows")))
+        .collect()
 }
 
 fn print_page(page: &RowPage, output: &mut Output) -> Result<(), Error> {
     let rows = page.rows.iter().map(|row| {
         let values = page.columns.iter().map(|column| row.get(&column.name));
-        values.map(|value| shown(value.map_or("null", |value| value.get()))).collect()
+        values.map(|value| format_cell(value.map_or("null", |value| value.get()))).collect()
     });
     print_table(&page.columns, rows.collect(), output)
 }
 
 /// Prints rows in as many columns as fit, and names the others.
 pub(super) fn print_table(
-    all: &[RowColumn],
+    columns: &[RowColumn],
     rows: Vec<Vec<String>>,
     output: &mut Output,
 ) -> Result<(), Error> {
-    let headings: Vec<String> = all
-        .iter()
-        .enumerate()
-        .map(|(index, column)| {
-            let cells = rows.iter().filter_map(|row| row.get(index));
-            let widest = cells.map(|cell| width(cell)).max().unwrap_or_default();
-            shorten(&clean(&column.name), widest.max(HEADING_COLUMNS_MAX)).into_owned()
-        })
-        .collect();
-
-    let columns = headings.iter().zip(all).map(|(heading, column)| {
+    let headings = shortened_headings(columns, &rows);
+    let layout = columns.iter().zip(&headings).map(|(column, heading)| {
         if column.kind == "number" { Right(heading) } else { Cut(heading) }
     });
-    let mut table = Table::new(columns.collect::<Vec<_>>());
+    let mut table = Table::new(layout.collect::<Vec<_>>());
     for row in rows {
         table.row(row);
     }
 
-    let left_out = output.wide_table(table)?;
-    if left_out > 0 {
-        let more = count(left_out as u64, "column", "columns");
-        let names = all.iter().rev().take(left_out).rev();
-        let names: Vec<_> = names.map(|column| clean(&column.name)).collect();
+    let hidden_count = output.wide_table(table)?;
+    if hidden_count > 0 {
+        let hidden_columns = columns.iter().skip(columns.len().saturating_sub(hidden_count));
+        let hidden_names: Vec<_> = hidden_columns.map(|column| clean(&column.name)).collect();
         output.say(&format!(
-            "{more} not shown: {}",
-            shorten(&names.join(", "), 2 * CELL_COLUMNS_MAX)
+            "{} not shown: {}",
+            count(hidden_count as u64, "column", "columns"),
+            shorten(&hidden_names.join(", "), 2 * CELL_COLUMNS_MAX)
         ));
     }
     Ok(())
+}
+
+/// Shortens each heading that is much wider than the cells below it.
+fn shortened_headings(columns: &[RowColumn], rows: &[Vec<String>]) -> Vec<String> {
+    let mut headings = Vec::new();
+    for (index, column) in columns.iter().enumerate() {
+        let cells = rows.iter().filter_map(|row| row.get(index));
+        let widest_cell = cells.map(|cell| width(cell)).max().unwrap_or_default();
+        let width_max = widest_cell.max(HEADING_COLUMNS_MAX);
+        headings.push(shorten(&clean(&column.name), width_max).into_owned());
+    }
+    headings
 }
 
 /// Returns whether a name refers to a specification, even a withdrawn or ambiguous one.
@@ -553,10 +620,10 @@ fn fetch_page(
     client: &Client,
     table: TableName<'_>,
     parameters: &[(&str, String)],
-    is_whole: bool,
+    needs_all_sources: bool,
 ) -> Result<Answer<RowPage>, ClientError> {
     with_query(parameters, |query| match table {
-        TableName::Combined(_) if !is_whole => {
+        TableName::Combined(_) if !needs_all_sources => {
             in_short_form(query, |query| client.row_page(table, query))
         }
         _ => client.row_page(table, query),
@@ -564,7 +631,7 @@ fn fetch_page(
 }
 
 /// Formats a JSON value as a table cell. Numbers keep their digits exactly.
-pub(super) fn shown(json: &str) -> String {
+pub(super) fn format_cell(json: &str) -> String {
     let text = match json {
         "null" => String::new(),
         _ => serde_json::from_str(json).unwrap_or_else(|_| json.to_owned()),
@@ -609,7 +676,7 @@ mod tests {
     #[test]
     fn values_keep_their_digits() {
         for (json, text) in [("0.80", "0.80"), ("null", ""), ("\"a\\nb\"", "a b")] {
-            assert_eq!(shown(json), text);
+            assert_eq!(format_cell(json), text);
         }
     }
 }

@@ -4,13 +4,13 @@ use std::fs::OpenOptions;
 use std::io::{self, Write as _};
 
 use clap::Args;
-use dela_protocol::api::UploadNotices;
+use dela_protocol::api::{EditionReport, UploadNotices};
 use dela_tables::exchange;
 use serde_json::Value;
 
 use super::tables;
 use crate::args::{Global, TokenArgs};
-use crate::client::{TableNotices, present};
+use crate::client::{Answer, TableNotices, build_query};
 use crate::error::Error;
 use crate::lookup::DatasetName;
 use crate::output::{Output, clean, count};
@@ -53,16 +53,17 @@ impl SchemaArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let table = self.table.map(|table| table.to_string());
         let name = self.name.as_deref().or(self.file.as_deref());
-        let mut query = present(&[("_file", name), ("_table", table.as_deref())]);
-        let present_schema = || {
-            let client = global.client();
-            Ok::<_, Error>(client.schema(&self.dataset.resolve(&client)?, &query)?.value)
-        };
+        let mut query = build_query(&[("_file", name), ("_table", table.as_deref())]);
 
-        let schema = match &self.set {
-            Some(path) => read(path)?,
-            None if self.last_row_is_total => without_total(present_schema()?),
-            None => return Ok(output.json(&format!("{:#}", present_schema()?))?),
+        let new_schema = if let Some(path) = &self.set {
+            read(path)?
+        } else {
+            let client = global.client();
+            let current_schema = client.schema(&self.dataset.resolve(&client)?, &query)?.value;
+            if !self.last_row_is_total {
+                return Ok(output.json(&format!("{current_schema:#}"))?);
+            }
+            without_total_row(current_schema)
         };
 
         if self.dry_run {
@@ -72,32 +73,40 @@ impl SchemaArgs {
             query.push(("language", language));
         }
         let client = global.writing_client(&self.token, output);
-        let answer = client.set_schema(&self.dataset.resolve_own(&client)?, &query, &schema)?;
+        let answer = client.set_schema(&self.dataset.resolve_own(&client)?, &query, &new_schema)?;
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
+        self.show_correction(&answer, output)
+    }
 
+    fn show_correction(
+        &self,
+        answer: &Answer<EditionReport>,
+        output: &mut Output,
+    ) -> Result<(), Error> {
         let name = clean(&answer.value.name);
         if self.dry_run {
             output.line(&format!("Public preview of {name}:"))?;
         } else {
             output.done(&format!("Confirmed the schema of {name}"))?;
         }
-        let others = answer.extension::<TableNotices>().corrected_parts.len() as u64;
-        if others > 0 {
-            let others = count(others, "other file", "other files");
-            output.line(&format!("The correction also applies to {others} of its table."))?;
+        let notices: TableNotices = answer.extension();
+        if !notices.corrected_parts.is_empty() {
+            let other_files =
+                count(notices.corrected_parts.len() as u64, "other file", "other files");
+            output.line(&format!("The correction also applies to {other_files} of its table."))?;
         }
 
-        tables::outlines(&answer.value.edition, None, output)?;
-        tables::schemas(&answer.extension::<TableNotices>().schemas, output)?;
-        tables::warn(&answer.extension::<UploadNotices>().warnings, output);
+        tables::print_outlines(&answer.value.edition, output)?;
+        tables::print_schemas(&notices.schemas, output)?;
+        tables::print_warnings(&answer.extension::<UploadNotices>().warnings, output);
         Ok(())
     }
 }
 
 /// Returns a schema whose table ends one row earlier.
-fn without_total(mut schema: Value) -> Vec<u8> {
+fn without_total_row(mut schema: Value) -> Vec<u8> {
     let footer = &mut schema["dela:dialect"]["footerRows"];
     *footer = (footer.as_u64().unwrap_or_default() + 1).into();
     schema.to_string().into_bytes()

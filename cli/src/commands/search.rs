@@ -242,7 +242,8 @@ impl MatchingValue {
 
 impl UnmatchedFilter {
     fn message(&self) -> String {
-        let unmatched = format!("nothing matches {} \"{}\"", flag(&self.filter), self.value);
+        let unmatched =
+            format!("nothing matches {} \"{}\"", flag_for_facet(&self.filter), self.value);
         let message = if self.suggestions.is_empty() {
             unmatched
         } else {
@@ -256,31 +257,28 @@ impl SearchArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.client();
         let query = self.query(&client)?;
-        let wanted = match (self.facets, self.all) {
-            (true, _) => 1,
-            (false, true) => usize::MAX,
-            (false, false) => self.limit,
-        };
+        let (page, json) = fetch(&client, query, self.results_wanted(), output)?;
 
-        let (page, json) = fetch(&client, query, wanted, output)?;
         if output.is_json() {
             output.json(&json)?;
         } else if page.total > 0 && self.facets {
             show_facets(&page.facets, output)?;
         } else if !page.datasets.is_empty() {
-            show_hits(&page, &serde_json::from_str(&json).unwrap_or_default(), output)?;
-            show_values(&serde_json::from_str(&json).unwrap_or_default(), output)?;
+            let listings: Listings = serde_json::from_str(&json).unwrap_or_default();
+            let values: MatchingValues = serde_json::from_str(&json).unwrap_or_default();
+            show_hits(&page, &listings, output)?;
+            show_values(&values, output)?;
         }
 
         // A node of an earlier release sends no notices.
         let notices: Notices = serde_json::from_str(&json).unwrap_or_default();
-        let unmatched = notices.messages();
         // The total can still count datasets that were withdrawn a moment ago.
-        if page.total == 0 || (page.datasets.is_empty() && !self.facets) {
-            return Err(self.nothing_found().hints(unmatched));
+        let has_nothing_to_list = page.datasets.is_empty() && !self.facets;
+        if page.total == 0 || has_nothing_to_list {
+            return Err(self.nothing_found().hints(notices.messages()));
         }
 
-        for message in unmatched {
+        for message in notices.messages() {
             output.warning(&message);
         }
         if !self.facets && !output.is_json() {
@@ -289,18 +287,29 @@ impl SearchArgs {
         Ok(())
     }
 
+    const fn results_wanted(&self) -> usize {
+        if self.facets {
+            // The facets come with any page, so the smallest is enough.
+            1
+        } else if self.all {
+            usize::MAX
+        } else {
+            self.limit
+        }
+    }
+
     fn query(&self, client: &Client) -> Result<SearchQuery, Error> {
         let mut filters = Vec::new();
         if self.mine {
             filters.push(("agency", client.status()?.value.agency.to_string()));
         }
         for agency in &self.agency {
-            filters.push(("agency", lookup::agency(client, agency)?.to_string()));
+            filters.push(("agency", lookup::resolve_agency(client, agency)?.to_string()));
         }
         for agency in &self.listed_by {
-            filters.push(("listed_by", lookup::agency(client, agency)?.to_string()));
+            filters.push(("listed_by", lookup::resolve_agency(client, agency)?.to_string()));
         }
-        for (name, values) in self.named() {
+        for (name, values) in self.verbatim_filters() {
             filters.extend(values.iter().map(|value| (name, value.clone())));
         }
 
@@ -324,7 +333,7 @@ impl SearchArgs {
     }
 
     /// Returns the filters whose values are sent unchanged.
-    fn named(&self) -> [(&'static str, &[String]); 10] {
+    fn verbatim_filters(&self) -> [(&'static str, &[String]); 10] {
         [
             ("publisher", &self.publisher),
             ("conforms_to", &self.conforms_to),
@@ -341,7 +350,7 @@ impl SearchArgs {
 
     fn nothing_found(&self) -> Error {
         let words = self.words.join(" ");
-        let is_narrowed = self.named().iter().any(|(_, values)| !values.is_empty())
+        let is_narrowed = self.verbatim_filters().iter().any(|(_, values)| !values.is_empty())
             || !self.agency.is_empty()
             || !self.listed_by.is_empty()
             || !self.quality.is_empty()
@@ -367,16 +376,24 @@ impl SearchArgs {
     }
 
     fn print_summary(&self, page: &SearchPage, output: &mut Output) {
-        if let Some(meant) = &page.corrected {
-            output.say(&format!("no results for that spelling; searched for \"{meant}\" instead"));
+        if let Some(spelling) = &page.corrected {
+            output
+                .say(&format!("no results for that spelling; searched for \"{spelling}\" instead"));
         }
         match page.with_all_words {
             Some(0) => output.say("no result matches all the words; these are the closest"),
-            Some(all) if self.sort.is_some_and(|sort| sort != SortOrder::Relevance) => {
-                output.say(&format!("results that match all the words: {}", number(all)));
+            Some(complete_matches)
+                if self.sort.is_some_and(|sort| sort != SortOrder::Relevance) =>
+            {
+                output.say(&format!(
+                    "results that match all the words: {}",
+                    number(complete_matches)
+                ));
             }
-            Some(all) => output
-                .say(&format!("results that match all the words ({}) come first", number(all))),
+            Some(complete_matches) => output.say(&format!(
+                "results that match all the words ({}) come first",
+                number(complete_matches)
+            )),
             None => {}
         }
         let shown = page.datasets.len() as u64;
@@ -404,70 +421,72 @@ fn fetch(
     output: &Output,
 ) -> Result<(SearchPage, String), Error> {
     query.limit = Some(wanted.min(PAGE_HITS_MAX));
-    let first = client.search(&query)?;
-    let mut page = first.value;
-    if page.datasets.len() >= wanted || page.next.is_none() {
-        return Ok((page, first.json));
+    let first_page = client.search(&query)?;
+    let mut results = first_page.value;
+    if results.datasets.len() >= wanted || results.next.is_none() {
+        return Ok((results, first_page.json));
     }
 
-    let mut json = vec![first.json];
-    let total = u64::try_from(wanted).unwrap_or(u64::MAX).min(page.total);
-    let bar = output.progress(total, "Fetching", false);
-    while let Some(next) = page.next.take() {
-        let missing = wanted.saturating_sub(page.datasets.len());
-        if missing == 0 {
-            page.next = Some(next);
-            break;
-        }
+    let mut json_pages = vec![first_page.json];
+    let bar = output.item_progress(results.total.min(wanted as u64), "Fetching");
+    while results.datasets.len() < wanted
+        && let Some(cursor) = results.next.take()
+    {
+        let missing = wanted - results.datasets.len();
         query.limit = Some(missing.min(PAGE_HITS_MAX));
-        query.after = Some(next);
-        let more = client.search(&query)?;
-        json.push(more.json);
-        let more = more.value;
+        query.after = Some(cursor);
+        let page = client.search(&query)?;
+        json_pages.push(page.json);
         // Stop at an empty page, so that a faulty node cannot cause an endless loop.
-        page.next = if more.datasets.is_empty() { None } else { more.next };
-        page.datasets.extend(more.datasets);
-        bar.set_position(page.datasets.len() as u64);
+        results.next = if page.value.datasets.is_empty() { None } else { page.value.next };
+        results.datasets.extend(page.value.datasets);
+        bar.set_position(results.datasets.len() as u64);
     }
-
     bar.finish_and_clear();
-    let json = join(json, page.next.as_deref()).map_err(std::io::Error::from)?;
-    Ok((page, json))
+
+    let json = join(json_pages, results.next.as_deref()).map_err(std::io::Error::from)?;
+    Ok((results, json))
 }
 
 /// Joins the results of several pages, and their values if they have any.
-fn join(mut responses: Vec<String>, next: Option<&str>) -> serde_json::Result<String> {
-    let joined = pages::join(&responses, "datasets", next)?;
-    if responses
-        .iter()
-        .all(|page| pages::elements(page, "values").is_ok_and(|values| values.is_empty()))
-    {
-        return Ok(joined);
+fn join(mut json_pages: Vec<String>, next_cursor: Option<&str>) -> serde_json::Result<String> {
+    let with_all_datasets = pages::join(&json_pages, "datasets", next_cursor)?;
+    let lacks_values =
+        |page: &String| pages::elements(page, "values").is_ok_and(|values| values.is_empty());
+    if json_pages.iter().all(lacks_values) {
+        return Ok(with_all_datasets);
     }
 
-    if let Some(first) = responses.first_mut() {
-        *first = joined;
+    // A join keeps the other fields of the first page, so that page is given all the datasets.
+    if let Some(first_page) = json_pages.first_mut() {
+        *first_page = with_all_datasets;
     }
-    pages::join(&responses, "values", next)
+    pages::join(&json_pages, "values", next_cursor)
 }
 
-fn show_values(found: &MatchingValues, output: &mut Output) -> Result<(), Error> {
-    for one in &found.values {
-        let value = &one.value;
-        let column = &one.column;
-        let rows = count(one.rows, "row", "rows");
+fn show_values(matching: &MatchingValues, output: &mut Output) -> Result<(), Error> {
+    for matched in &matching.values {
+        let value = &matched.value;
+        let column = &matched.column;
+        let rows = count(matched.rows, "row", "rows");
         output.line("")?;
         output.line(&clean(&format!("\"{value}\" in column {column}: {rows}")))?;
-        output.line(&format!("  {}", clean(&one.command())))?;
+        output.line(&format!("  {}", clean(&matched.command())))?;
     }
     Ok(())
 }
 
 fn show_hits(page: &SearchPage, listings: &Listings, output: &mut Output) -> Result<(), Error> {
     let has_publishers = page.datasets.iter().any(|hit| !hit.publisher.is_empty());
-    let owner = Cut(if has_publishers { "PUBLISHER" } else { "AGENCY" });
-    let mut columns =
-        vec![Left("ID"), Cut("TITLE"), owner, Cut("FORMATS"), Cut("LICENCE"), Left("CHANGED")];
+    let owner_column = Cut(if has_publishers { "PUBLISHER" } else { "AGENCY" });
+    let mut columns = vec![
+        Left("ID"),
+        Cut("TITLE"),
+        owner_column,
+        Cut("FORMATS"),
+        Cut("LICENCE"),
+        Left("CHANGED"),
+    ];
     // An empty column would only take room from the titles.
     let has_tables = page.datasets.iter().any(|hit| !hit.columns.is_empty());
     if has_tables {
@@ -490,8 +509,8 @@ fn show_hits(page: &SearchPage, listings: &Listings, output: &mut Output) -> Res
             hit.licences.join(", "),
             hit.modified.chars().take("2026-01-01".len()).collect(),
         ];
-        let mark = if hit.columns.is_empty() { "" } else { "yes" };
-        table.row(cells.into_iter().chain(has_tables.then(|| mark.to_owned())));
+        let table_marker = if hit.columns.is_empty() { "" } else { "yes" };
+        table.row(cells.into_iter().chain(has_tables.then(|| table_marker.to_owned())));
     }
     Ok(output.table(&table)?)
 }
@@ -499,32 +518,36 @@ fn show_hits(page: &SearchPage, listings: &Listings, output: &mut Output) -> Res
 fn show_facets(facets: &[Facet], output: &mut Output) -> Result<(), Error> {
     let mut table = Table::new([Left("FILTER"), Right("RESULTS"), Cut("VALUE"), Cut("LABEL")]);
     for facet in facets {
-        for value in &facet.values {
-            let shown = if ["agency", "listed_by"].contains(&facet.name.as_str()) {
-                value.value.chars().take(8).collect()
-            } else {
-                value.value.clone()
-            };
-            let meaning = if value.label == value.value { "" } else { &value.label };
-            table.row([flag(&facet.name), number(value.count), shown, meaning.to_owned()]);
+        let has_agency_ids = ["agency", "listed_by"].contains(&facet.name.as_str());
+        for entry in &facet.values {
+            let value =
+                if has_agency_ids { format!("{:.8}", entry.value) } else { entry.value.clone() };
+            let label = if entry.label == entry.value { "" } else { &entry.label };
+            table.row([flag_for_facet(&facet.name), number(entry.count), value, label.to_owned()]);
         }
     }
     output.table(&table)?;
-
-    let first = facets.iter().find(|facet| {
-        !["agency", "api", "has_table"].contains(&facet.name.as_str()) && !facet.values.is_empty()
-    });
-    if let Some(facet) = first
-        && let Some(value) = facet.values.first()
-    {
-        let flag = flag(&facet.name);
-        let value = &value.value;
-        output.suggest(&format!("`{flag} '{value}'` narrows the search to those results"));
-    }
+    suggest_example_filter(facets, output);
     Ok(())
 }
 
+fn suggest_example_filter(facets: &[Facet], output: &mut Output) {
+    // An id is hard to read, and the other two flags take no value.
+    const POOR_EXAMPLES: [&str; 3] = ["agency", "api", "has_table"];
+
+    for facet in facets.iter().filter(|facet| !POOR_EXAMPLES.contains(&facet.name.as_str())) {
+        if let Some(example) = facet.values.first() {
+            let flag = flag_for_facet(&facet.name);
+            output.suggest(&format!(
+                "`{flag} '{}'` narrows the search to those results",
+                example.value
+            ));
+            return;
+        }
+    }
+}
+
 /// Returns the flag that narrows a search by a facet.
-fn flag(facet: &str) -> String {
+fn flag_for_facet(facet: &str) -> String {
     format!("--{}", facet.replace('_', "-"))
 }

@@ -76,9 +76,9 @@ impl ListArgs {
             let name = user.who.split(" (sso:").next().unwrap_or_default();
             let tokens = user.tokens.join(", ");
             let mut sessions = Vec::new();
-            for one in &user.sessions {
-                let role = output.label(one, "role", one.role.name());
-                sessions.push([role, moment(one.started_at), moment(one.used_at)]);
+            for session in &user.sessions {
+                let role = output.enum_label(session, "role", session.role.name());
+                sessions.push([role, moment(session.started_at), moment(session.used_at)]);
             }
             if sessions.is_empty() {
                 sessions.push(["-"; 3].map(str::to_owned));
@@ -101,7 +101,7 @@ impl EndArgs {
         let sessions = format!("end {}", sessions_of(&user));
         let tokens = user.tokens.iter().map(|name| format!("revoke the token {}", clean(name)));
         let steps: Vec<String> = [sessions].into_iter().chain(tokens).collect();
-        self.confirm.ask(&steps, None, output)?;
+        self.confirm.ask(&steps, output)?;
         let answer = client.end_sessions(&user.id)?;
         if output.is_json() {
             return Ok(output.json(&answer.json)?);

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use clap::Args;
 use dela_catalogue::prose::without_markup;
-use dela_catalogue::vocabulary::{Concept, access_right, format, frequency, licence};
+use dela_catalogue::vocabulary::{access_right, format, frequency, licence};
 use dela_protocol::api::{
-    DatasetKind, DatasetSpecifications, DatasetView, EarlierVersion, Proof, Provenance, Related,
-    Relation,
+    DatasetKind, DatasetSpecifications, DatasetSummary, DatasetView, EarlierVersion, Proof,
+    Provenance, Related, Relation,
 };
 use dela_protocol::api::{EntryListing, Extended};
 use dela_protocol::dcat::{Contact, Distribution, Resource, Text};
@@ -44,31 +44,36 @@ pub(crate) struct ShowArgs {
 impl ShowArgs {
     pub(crate) fn run(mut self, global: &Global, output: &mut Output) -> Result<(), Error> {
         // The URL of a table's page may name a file, which does not matter here.
-        self.dataset.take_file();
+        self.dataset.take_file_from_url();
         let client = global.client();
         if let Some(format) = self.rdf {
             let id = self.dataset.resolve_full_id(&client)?;
             return Ok(output.stream(client.dataset_rdf(&id, format, Profile::default())?.body)?);
         }
+
         let id = self.dataset.resolve(&client)?;
         if self.proof {
             let answer = client.proof(&id)?;
             return output.json_or(&answer, |proof, output| show_proof(&id, proof, output));
         }
+
         let answer = client.dataset(&id)?;
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
         let has_files = !answer.value.files.is_empty();
-        let listed = if has_files { Some(client.file_list(&id, output.language())?) } else { None };
-        show(&answer.value, &listed.unwrap_or_default().files, &answer.extension(), output)
+        let file_details =
+            if has_files { client.file_list(&id, output.language())?.files } else { Vec::new() };
+        let Extended { base: specifications, more: listing } = answer.extension();
+        show(&answer.value, &file_details, &specifications, &listing, output)
     }
 }
 
 fn show(
     view: &DatasetView,
-    listed: &[ListedFile],
-    Extended { base: joined, more: listing }: &Extended<DatasetSpecifications, EntryListing>,
+    file_details: &[ListedFile],
+    specifications: &DatasetSpecifications,
+    listing: &EntryListing,
     output: &mut Output,
 ) -> Result<(), Error> {
     let DatasetView { summary, resource, triples, related, files, earlier } = view;
@@ -79,6 +84,43 @@ fn show(
     }
     output.line("")?;
 
+    show_summary(summary, listing, output)?;
+    show_resource(resource, &languages, output)?;
+    output.field("triples", &number(*triples))?;
+    for distribution in &resource.distribution {
+        show_distribution(distribution, &languages, output)?;
+    }
+    for file in files {
+        show_file(file, file_details, output)?;
+    }
+
+    for specification in &specifications.specifications {
+        let id = specification.id.short();
+        let author = &specification.agency_name;
+        output.field("specification", &format!("{id} {} ({author})", specification.title))?;
+    }
+    for iri in &listing.attached_to {
+        let lister = &summary.agency_name;
+        output.field("attached to", &format!("{iri}, by {lister} and not by its publisher"))?;
+    }
+    show_related(related, &languages, output)?;
+    show_origin(summary, earlier, output)?;
+
+    let id = summary.id.short();
+    if !files.is_empty() {
+        output.suggest(&format!("`dela replicas holders {id}` shows who else holds its files"));
+    }
+    output.suggest(&format!(
+        "`dela export {id}` prints it as RDF, and `dela show {id} --proof` shows the proof"
+    ));
+    Ok(())
+}
+
+fn show_summary(
+    summary: &DatasetSummary,
+    listing: &EntryListing,
+    output: &mut Output,
+) -> Result<(), Error> {
     let kind = match summary.kind {
         DatasetKind::Dataset => "",
         DatasetKind::DataService => "data service",
@@ -86,7 +128,7 @@ fn show(
         DatasetKind::Catalogue => "catalogue",
         DatasetKind::Note => "note",
     };
-    output.field("kind", &output.label(summary, "kind", kind))?;
+    output.field("kind", &output.enum_label(summary, "kind", kind))?;
     if let Some(lister) = &listing.listed_by {
         output.field("belongs to", summary.publisher_name())?;
         output.field("listed by", lister)?;
@@ -96,47 +138,23 @@ fn show(
     output.field("changed", &summary.modified)?;
     output.field("licence", &summary.licences.join(", "))?;
     output.field("formats", &summary.formats.join(", "))?;
-    output.field("themes", &summary.themes.join(", "))?;
-    show_resource(resource, &languages, output)?;
-    output.field("triples", &number(*triples))?;
+    Ok(output.field("themes", &summary.themes.join(", "))?)
+}
 
-    for distribution in &resource.distribution {
-        show_distribution(distribution, &languages, output)?;
-    }
-    for file in files {
-        show_file(file, listed, output)?;
-    }
-
-    for specification in &joined.specifications {
-        let id = specification.id.short();
-        let author = &specification.agency_name;
-        output.field("specification", &format!("{id} {} ({author})", specification.title))?;
-    }
-    for iri in &listing.attached_to {
-        output.field(
-            "attached to",
-            &format!("{iri}, by {} and not by its publisher", summary.agency_name),
-        )?;
-    }
-    show_related(related, &languages, output)?;
-
+/// Prints who signed the dataset, and its earlier versions.
+fn show_origin(
+    summary: &DatasetSummary,
+    earlier: &[EarlierVersion],
+    output: &mut Output,
+) -> Result<(), Error> {
     output.line("")?;
     output.heading("Provenance")?;
     output.field("agency", &summary.agency_name)?;
     output.field("agency id", &summary.agency.to_string())?;
     show_provenance(&summary.provenance, output)?;
-    for version in earlier {
-        let EarlierVersion { issued_at, record, .. } = version;
+    for EarlierVersion { issued_at, record, .. } in earlier {
         output.field("earlier", &format!("{issued_at}  {}", record.short()))?;
     }
-
-    let short = summary.id.short();
-    if !files.is_empty() {
-        output.suggest(&format!("`dela replicas holders {short}` shows who else holds its files"));
-    }
-    output.suggest(&format!(
-        "`dela export {short}` prints it as RDF, and `dela show {short} --proof` shows the proof"
-    ));
     Ok(())
 }
 
@@ -146,27 +164,27 @@ fn show_file(file: &DataFile, listed: &[ListedFile], output: &mut Output) -> Res
     let listed = listed.iter().find(|listed| listed.name == file.name);
     if let Some(edition) = file.newest() {
         let no_table = listed.and_then(|listed| listed.no_table.as_deref());
-        tables::outlines(edition, no_table, output)?;
+        tables::print_outlines_or_reason(edition, no_table, output)?;
     }
     if let Some(listed) = listed {
-        tables::listed(listed, output)?;
+        tables::print_file_details(listed, output)?;
     }
     Ok(())
 }
 
 /// Prints the related entries, such as series and services, with their ids.
 fn show_related(related: &[Related], languages: &[&str], output: &mut Output) -> Result<(), Error> {
-    for one in related {
-        let Related { relation, id, title: titles, .. } = one;
-        let name = match relation {
+    for entry in related {
+        let Related { relation, id, title: titles, .. } = entry;
+        let label = match relation {
             Relation::Series => "in series",
             Relation::Member => "contains",
             Relation::Service => "served by",
             Relation::Served => "serves",
         };
         let id = id.short();
-        let name = output.label(one, "relation", name);
-        output.field(&name, &format!("{id}  {}", title(titles, languages, "")))?;
+        let label = output.enum_label(entry, "relation", label);
+        output.field(&label, &format!("{id}  {}", title(titles, languages, "")))?;
     }
     Ok(())
 }
@@ -183,9 +201,9 @@ fn show_resource(
         output.field("publisher", name.or(publisher.iri.as_deref()).unwrap_or_default())?;
     }
     for Contact { name, email, telephone, url } in &resource.contact_point {
-        let all: Vec<&str> =
+        let details: Vec<&str> =
             [name, email, telephone, url].into_iter().flatten().map(String::as_str).collect();
-        output.field("contact", &all.join(", "))?;
+        output.field("contact", &details.join(", "))?;
     }
 
     output.field("places", &resource.spatial.join(", "))?;
@@ -196,13 +214,15 @@ fn show_resource(
     }
 
     let language = languages.first().copied().unwrap_or("en");
-    for (name, values, find) in [
-        ("updated", &resource.accrual_periodicity, frequency as fn(&str) -> Option<&Concept>),
-        ("access", &resource.access_rights, access_right),
-    ] {
-        for value in values {
-            output.field(name, find(value).map_or(value, |known| known.label(language)))?;
-        }
+    for value in &resource.accrual_periodicity {
+        output
+            .field("updated", frequency(value).map_or(value, |concept| concept.label(language)))?;
+    }
+    for value in &resource.access_rights {
+        output.field(
+            "access",
+            access_right(value).map_or(value, |concept| concept.label(language)),
+        )?;
     }
 
     let lists = [
@@ -272,11 +292,12 @@ fn show_proof(id: &str, proof: &Proof, output: &mut Output) -> Result<(), Error>
     output.field("record", &proof.record.to_string())?;
     output.field("agency id", &proof.agency.to_string())?;
     output.field("key", &proof.key)?;
-    let bytes = |hex: &str| format!("{} bytes", number(u64::try_from(hex.len() / 2).unwrap_or(0)));
-    output.field("signed bytes", &bytes(&proof.cose_sign1))?;
+    let size_of_hex =
+        |hex: &str| format!("{} bytes", number(u64::try_from(hex.len() / 2).unwrap_or(0)));
+    output.field("signed bytes", &size_of_hex(&proof.cose_sign1))?;
     output.field("external aad", &proof.external_aad)?;
     output.field("statements", &number(proof.statements.len() as u64))?;
-    output.field("head", &bytes(&proof.head))?;
+    output.field("head", &size_of_hex(&proof.head))?;
     output.suggest(&format!("`dela export {id} --proof -o proof.json` saves the complete proof"));
     Ok(())
 }

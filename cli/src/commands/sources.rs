@@ -16,7 +16,7 @@ use dela_protocol::api::{
 };
 
 use self::listing::{Listing, ListingArgs};
-use crate::args::{Global, TokenArgs};
+use crate::args::{Global, TokenArgs, setting_from_flags};
 use crate::client::{Answer, Client};
 use crate::error::Error;
 use crate::output::Output;
@@ -228,17 +228,16 @@ fn parse_owner(text: &str) -> Result<String, String> {
 
 /// Parses a duration such as `6h` into minutes.
 pub(super) fn parse_minutes(text: &str) -> Result<u32, String> {
-    let wrong = || "expected a duration such as 30m, 6h or 7d".to_owned();
-    let unit_at = text.len().checked_sub(1).ok_or_else(wrong)?;
-    let (number, unit) = text.split_at_checked(unit_at).ok_or_else(wrong)?;
-    let minutes = match unit {
-        "m" => 1,
-        "h" => 60,
-        "d" => 24 * 60,
-        _ => return Err(wrong()),
+    let invalid = || "expected a duration such as 30m, 6h or 7d".to_owned();
+    let mut characters = text.chars();
+    let minutes_per_unit = match characters.next_back() {
+        Some('m') => 1,
+        Some('h') => 60,
+        Some('d') => 24 * 60,
+        _ => return Err(invalid()),
     };
-    let number: u32 = number.parse().map_err(|_| wrong())?;
-    number.checked_mul(minutes).ok_or_else(wrong)
+    let amount: u32 = characters.as_str().parse().map_err(|_| invalid())?;
+    amount.checked_mul(minutes_per_unit).ok_or_else(invalid)
 }
 
 /// Parses a duration such as `14d` into whole hours.
@@ -251,59 +250,76 @@ fn parse_hours(text: &str) -> Result<u32, String> {
 
 impl SourcesArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        let client = global.writing_client(self.token_args(), output);
         match &self.subcommand {
-            None => list(&global.writing_client(&self.token, output), output),
-            Some(SourcesSubcommand::List(args)) => {
-                list(&global.writing_client(&args.token, output), output)
-            }
-            Some(SourcesSubcommand::Add(args)) => {
-                args.run(&global.writing_client(&args.token, output), output)
-            }
-            Some(SourcesSubcommand::Show(args)) => {
-                let answer = global.writing_client(&args.token, output).source(&args.source)?;
-                if output.is_json() {
-                    return Ok(output.json(&answer.json)?);
-                }
-                show::source(&answer.value, output)?;
-                listing::show(&answer.value.id, &answer.extension(), output)?;
-                answer.extension::<Completeness>().warn(&answer.value.id, output);
-                Ok(show::files(&answer.value.id, &answer.extension(), output)?)
-            }
-            Some(SourcesSubcommand::Run(args)) => {
-                let client = global.writing_client(&args.token, output);
-                let answer = output.with_spinner("Harvesting the source", || {
-                    if args.withdraw_files {
-                        client.run_source_withdrawing_files(&args.source, args.dry_run)
-                    } else {
-                        client.run_source(&args.source, args.dry_run)
-                    }
-                });
-                report(&answer?, args.dry_run, output)
-            }
-            Some(SourcesSubcommand::Accept(args)) => {
-                let client = global.writing_client(&args.token, output);
-                let answer = output.with_spinner("Harvesting the source", || {
-                    if args.withdraw_files {
-                        client.accept_source_withdrawing_files(&args.source)
-                    } else {
-                        client.accept_source(&args.source)
-                    }
-                });
-                report(&answer?, false, output)
-            }
-            Some(SourcesSubcommand::Set(args)) => {
-                args.run(&global.writing_client(&args.token, output), output)
-            }
+            None | Some(SourcesSubcommand::List(_)) => list(&client, output),
+            Some(SourcesSubcommand::Add(args)) => args.run(&client, output),
+            Some(SourcesSubcommand::Show(args)) => args.run(&client, output),
+            Some(SourcesSubcommand::Run(args)) => args.run(&client, output),
+            Some(SourcesSubcommand::Accept(args)) => args.run(&client, output),
+            Some(SourcesSubcommand::Set(args)) => args.run(&client, output),
             Some(SourcesSubcommand::Cancel(args)) => {
-                let client = global.writing_client(&args.token, output);
                 let answer = client.cancel_source(&args.source)?;
                 let message = format!("No harvest of {} is running now", answer.value.id);
                 Ok(output.json_or_done(&answer.json, &message)?)
             }
-            Some(SourcesSubcommand::Remove(args)) => {
-                args.run(&global.writing_client(&args.token, output), output)
-            }
+            Some(SourcesSubcommand::Remove(args)) => args.run(&client, output),
         }
+    }
+
+    const fn token_args(&self) -> &TokenArgs {
+        match &self.subcommand {
+            None => &self.token,
+            Some(SourcesSubcommand::List(args)) => &args.token,
+            Some(SourcesSubcommand::Add(args)) => &args.token,
+            Some(SourcesSubcommand::Show(args)) => &args.token,
+            Some(SourcesSubcommand::Run(args)) => &args.token,
+            Some(SourcesSubcommand::Accept(args)) => &args.token,
+            Some(SourcesSubcommand::Set(args)) => &args.token,
+            Some(SourcesSubcommand::Cancel(args)) => &args.token,
+            Some(SourcesSubcommand::Remove(args)) => &args.token,
+        }
+    }
+}
+
+impl ShowArgs {
+    fn run(&self, client: &Client, output: &mut Output) -> Result<(), Error> {
+        let answer = client.source(&self.source)?;
+        if output.is_json() {
+            return Ok(output.json(&answer.json)?);
+        }
+        let source = &answer.value;
+        show::source(source, output)?;
+        listing::show(&source.id, &answer.extension(), output)?;
+        answer.extension::<Completeness>().warn(&source.id, output);
+        Ok(show::files(&source.id, &answer.extension(), output)?)
+    }
+}
+
+impl RunArgs {
+    fn run(&self, client: &Client, output: &mut Output) -> Result<(), Error> {
+        let answer = output.with_spinner("Harvesting the source", || {
+            if self.withdraw_files {
+                client.run_source_withdrawing_files(&self.source, self.dry_run)
+            } else {
+                client.run_source(&self.source, self.dry_run)
+            }
+        })?;
+        print_harvest_report(&answer, self.dry_run, output)
+    }
+}
+
+impl AcceptArgs {
+    fn run(&self, client: &Client, output: &mut Output) -> Result<(), Error> {
+        let answer = output.with_spinner("Harvesting the source", || {
+            if self.withdraw_files {
+                client.accept_source_withdrawing_files(&self.source)
+            } else {
+                client.accept_source(&self.source)
+            }
+        })?;
+        let dry_run = false;
+        print_harvest_report(&answer, dry_run, output)
     }
 }
 
@@ -335,11 +351,13 @@ fn list(client: &Client, output: &mut Output) -> Result<(), Error> {
         return Ok(());
     }
     show::list(&answer.value.sources, output)?;
-    let listed = answer.extension::<Listed>().sources;
-    for (source, fields) in answer.value.sources.iter().zip(listed) {
-        show::kept(&source.id, &fields.base.kept_for_files, output)?;
-        fields.more.base.warn(&source.id, output);
-        listing::warn(&source.id, &fields.more.more, output);
+
+    let added_fields = answer.extension::<Listed>().sources;
+    for (source, fields) in answer.value.sources.iter().zip(added_fields) {
+        let Extended { base: files, more: Extended { base: completeness, more: listing } } = fields;
+        show::kept_datasets(&source.id, &files.kept_for_files, output)?;
+        completeness.warn(&source.id, output);
+        listing::warn(&source.id, &listing, output);
     }
     Ok(())
 }
@@ -368,8 +386,12 @@ impl Completeness {
 
 impl AddArgs {
     fn run(&self, client: &Client, output: &mut Output) -> Result<(), Error> {
+        let mut address = self.address.clone();
+        for owner in &self.owner {
+            address = with_owner(&address, owner);
+        }
         let new = NewSource {
-            address: self.owner.iter().fold(self.address.clone(), |url, it| with_owner(&url, it)),
+            address,
             kind: self.kind,
             every_minutes: self.every,
             grace_hours: self.grace,
@@ -377,7 +399,7 @@ impl AddArgs {
         };
         let mut settings = self.listing.settings(&ListingSettings::default());
         if settings.listed.is_none() {
-            settings.listed = listing::ask(client, &new.address, output)?;
+            settings.listed = listing::ask_whether_listed(client, &new.address, output)?;
         }
 
         let mut answer = client.add_source_with(&new, &settings)?;
@@ -392,9 +414,9 @@ impl AddArgs {
         output.done(&format!("Added {} as {}", source.address, source.id))?;
         output.field(
             "harvested",
-            &format!("now, then every {}", show::minutes(source.every_minutes)),
+            &format!("now, then every {}", show::format_minutes(source.every_minutes)),
         )?;
-        output.field("grace period", &show::hours(source.grace_hours))?;
+        output.field("grace period", &show::format_grace_period(source.grace_hours))?;
 
         if is_unfiltered_geodata(&source.address) && settings.listed != Some(true) {
             output
@@ -406,9 +428,9 @@ impl AddArgs {
             ));
         }
 
-        if let Some(read) = first_harvest(client, &source.id)? {
-            show::first_harvest(&read.value, output)?;
-            return Ok(listing::show(&source.id, &read.extension(), output)?);
+        if let Some(harvested) = await_first_harvest(client, &source.id)? {
+            show::first_harvest(&harvested.value, output)?;
+            return Ok(listing::show(&source.id, &harvested.extension(), output)?);
         }
         output.suggest(&format!("`dela sources show {}` shows the result", source.id));
         Ok(())
@@ -423,7 +445,7 @@ const FIRST_HARVEST_TIMEOUT: Duration = Duration::from_secs(10);
 const FIRST_HARVEST_POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// Waits for a source's first harvest and returns the source, or `None` on timeout.
-fn first_harvest(client: &Client, id: &str) -> Result<Option<Answer<Source>>, Error> {
+fn await_first_harvest(client: &Client, id: &str) -> Result<Option<Answer<Source>>, Error> {
     let begun = Instant::now();
     loop {
         let answer = client.source(id)?;
@@ -439,29 +461,26 @@ fn first_harvest(client: &Client, id: &str) -> Result<Option<Answer<Source>>, Er
 
 impl SetArgs {
     fn run(&self, client: &Client, output: &mut Output) -> Result<(), Error> {
-        let paused = if self.pause { Some(true) } else { self.resume.then_some(false) };
-        let strict = if self.strict { Some(true) } else { self.lenient.then_some(false) };
         let change = SourceChange {
             kind: self.kind,
             every_minutes: self.every,
             grace_hours: self.grace,
-            strict,
-            paused,
+            strict: setting_from_flags(self.strict, self.lenient),
+            paused: setting_from_flags(self.pause, self.resume),
         };
-        let withdraws =
-            if self.withdraw_files { Some(true) } else { self.keep_files.then_some(false) };
-        let settings = self.settings(client)?;
-        let is_listing_changed = settings != ListingSettings::default();
+        let withdraws_files = setting_from_flags(self.withdraw_files, self.keep_files);
+        let listing_change = self.listing_change(client)?;
+        let is_listing_changed = listing_change != ListingSettings::default();
 
-        if change == SourceChange::default() && withdraws.is_none() && !is_listing_changed {
+        if change == SourceChange::default() && withdraws_files.is_none() && !is_listing_changed {
             return Err(Error::usage("no setting to change was given").hint(
                 "pass at least one of --kind, --every, --grace, --strict, --lenient, --pause, \
                  --resume, --withdraw-files, --keep-files, --listed or --own",
             ));
         }
 
-        let mut answer = client.change_source_with(&self.source, &change, &settings)?;
-        if let Some(is_set) = withdraws {
+        let mut answer = client.change_source_with(&self.source, &change, &listing_change)?;
+        if let Some(is_set) = withdraws_files {
             answer = client.set_source_withdraws_files(&self.source, is_set)?;
         }
         if output.is_json() {
@@ -471,7 +490,7 @@ impl SetArgs {
         show::source(&answer.value, output)?;
         let mut listing: Listing = answer.extension();
         if is_listing_changed {
-            // The counts are those of the last harvest.
+            // The counts are those of the last harvest, so they are outdated and not shown.
             listing.more.listing = None;
             output.suggest(&format!(
                 "the change applies with the next harvest, which is due now; `dela sources show {}` shows its result",
@@ -483,15 +502,16 @@ impl SetArgs {
     }
 
     /// Returns the change to the settings about publishers, which may build on the present ones.
-    fn settings(&self, client: &Client) -> Result<ListingSettings, Error> {
+    fn listing_change(&self, client: &Client) -> Result<ListingSettings, Error> {
         let mut change = self.listing.settings(&ListingSettings::default());
-        if change.publishers.is_some()
+        let edits_publisher_lists = change.publishers.is_some()
             || change.excluded_publishers.is_some()
-            || !self.include.is_empty()
-        {
-            let old = client.source(&self.source)?.extension();
-            change = self.listing.settings(&old);
-            listing::include(&self.include, &old, &mut change)?;
+            || !self.include.is_empty();
+        if edits_publisher_lists {
+            // The node replaces a list as a whole, so the change is built again on the current lists.
+            let current: ListingSettings = client.source(&self.source)?.extension();
+            change = self.listing.settings(&current);
+            listing::include(&self.include, &current, &mut change)?;
         }
         if self.all_publishers {
             change.publishers = Some(Vec::new());
@@ -501,11 +521,15 @@ impl SetArgs {
 }
 
 /// Prints the report of a harvest, and returns an error if the harvest failed.
-fn report(answer: &Answer<SourceReport>, dry_run: bool, output: &mut Output) -> Result<(), Error> {
+fn print_harvest_report(
+    answer: &Answer<SourceReport>,
+    dry_run: bool,
+    output: &mut Output,
+) -> Result<(), Error> {
     let report = &answer.value;
     if output.is_json() {
         output.json(&answer.json)?;
-    } else if let Some(outcome) = output.unknown(&report.run, "outcome") {
+    } else if let Some(outcome) = output.unknown_variant(&report.run, "outcome") {
         output.line(&format!(
             "the harvest of {} ended with the outcome {outcome}",
             report.source.id
@@ -514,12 +538,12 @@ fn report(answer: &Answer<SourceReport>, dry_run: bool, output: &mut Output) -> 
         show::run(report, dry_run, output)?;
         let files: ImportFiles = answer.extension();
         super::import::show_trashed(&files, dry_run, output)?;
-        show::kept(&report.source.id, &files.kept_for_files, output)?;
+        show::kept_datasets(&report.source.id, &files.kept_for_files, output)?;
     }
-    let Some(failed) = &report.run.error else { return Ok(()) };
-    let error = Error::refused(failed.reason.clone()).findings(failed.findings.clone());
-    let line = failed.line.map(|line| format!("the error is on line {line}"));
-    Err(error.in_file(&report.source.address).hints(line).hints(failed.hint.clone()))
+    let Some(failure) = &report.run.error else { return Ok(()) };
+    let error = Error::refused(failure.reason.clone()).with_findings(failure.findings.clone());
+    let line_hint = failure.line.map(|line_hint| format!("the error is on line {line_hint}"));
+    Err(error.in_file(&report.source.address).hints(line_hint).hints(failure.hint.clone()))
 }
 
 #[cfg(test)]

@@ -9,9 +9,10 @@ use std::io::Read as _;
 use std::path::PathBuf;
 
 use clap::{Args, Subcommand};
+use dela_protocol::api::SpecificationList;
 
 use crate::args::{Global, TokenArgs};
-use crate::client::ClientError;
+use crate::client::{Client, ClientError};
 use crate::error::Error;
 use crate::output::{Cut, Left, Output, Right, Table, clean, number, write_file};
 
@@ -55,7 +56,7 @@ impl SpecArgs {
 }
 
 /// Converts a client error, and recognises a node that predates specifications.
-fn explain(error: ClientError) -> Error {
+fn explain_if_too_old(error: ClientError) -> Error {
     Error::or_too_old(error, "have specifications")
 }
 
@@ -77,18 +78,8 @@ struct ListArgs {
 
 impl ListArgs {
     fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
-        let client = global.client();
         let words = self.words.join(" ");
-        let mut list = client.specifications(&[("q", words.as_str())]).map_err(explain)?.value;
-        while let Some(after) = list.next.take() {
-            let after = after.to_string();
-            let page = client.specifications(&[("q", words.as_str()), ("after", after.as_str())]);
-            let page = page?.value;
-            list.specifications.extend(page.specifications);
-            if (list.specifications.len() as u64) < list.total {
-                list.next = page.next;
-            }
-        }
+        let list = fetch_all_pages(&global.client(), &words)?;
 
         if output.is_json() {
             let json = serde_json::to_string(&list).expect("a list has only strings and numbers");
@@ -112,11 +103,15 @@ impl ListArgs {
             Cut("AUTHOR"),
             Cut("IRI"),
         ]);
-        for one in list.specifications {
-            let version = one.version.unwrap_or_default();
-            let datasets = one.datasets.map(number);
-            let datasets = datasets.unwrap_or_default();
-            table.row([one.id.short(), one.title, version, datasets, one.agency_name, one.iri]);
+        for specification in list.specifications {
+            table.row([
+                specification.id.short(),
+                specification.title,
+                specification.version.unwrap_or_default(),
+                specification.datasets.map_or_default(number),
+                specification.agency_name,
+                specification.iri,
+            ]);
         }
         Ok(output.table(&table)?)
     }
@@ -139,29 +134,31 @@ struct TemplateArgs {
 impl TemplateArgs {
     fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let is_stdout = self.output.as_os_str() == "-";
-        let shown = self.output.display();
+        let display_path = self.output.display();
         if is_stdout && output.is_terminal() {
             return Err(Error::usage("a workbook cannot be shown in a terminal")
                 .hint("name a file with --output, or redirect stdout"));
         }
         if !is_stdout && self.output.is_file() {
-            return Err(Error::refused(format!("{shown} already exists"))
+            return Err(Error::refused(format!("{display_path} already exists"))
                 .hint("give --output another name, or delete that file"));
         }
         let body = global.client().specification_template(&self.name, output.language());
-        let mut body = body.map_err(explain)?;
+        let mut body = body.map_err(explain_if_too_old)?;
         if is_stdout {
             return Ok(output.stream(body)?);
         }
         let mut bytes = Vec::new();
         body.read_to_end(&mut bytes)?;
-        write_file(&self.output, bytes.as_slice())
-            .map_err(|error| Error::refused(format!("{shown} cannot be written: {error}")))?;
+        write_file(&self.output, bytes.as_slice()).map_err(|error| {
+            Error::refused(format!("{display_path} cannot be written: {error}"))
+        })?;
         if output.is_json() {
-            let json = serde_json::json!({ "file": shown.to_string(), "bytes": bytes.len() });
+            let json =
+                serde_json::json!({ "file": display_path.to_string(), "bytes": bytes.len() });
             return Ok(output.json(&json.to_string())?);
         }
-        Ok(output.done(&format!("Saved {}", clean(&shown.to_string())))?)
+        Ok(output.done(&format!("Saved {}", clean(&display_path.to_string())))?)
     }
 }
 
@@ -185,7 +182,22 @@ impl WithdrawArgs {
     fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.writing_client(&self.token, output);
         let reason = self.reason.as_deref().unwrap_or_default();
-        let answer = client.withdraw_specification(&self.name, reason).map_err(explain)?;
+        let answer =
+            client.withdraw_specification(&self.name, reason).map_err(explain_if_too_old)?;
         output.json_or(&answer, super::publish::show)
     }
+}
+
+/// Returns all specifications that match the words, as one list.
+fn fetch_all_pages(client: &Client, words: &str) -> Result<SpecificationList, Error> {
+    let mut list = client.specifications(&[("q", words)]).map_err(explain_if_too_old)?.value;
+    while let Some(cursor) = list.next.take() {
+        let page = client.specifications(&[("q", words), ("after", &cursor.to_string())])?.value;
+        list.specifications.extend(page.specifications);
+        let is_complete = list.specifications.len() as u64 >= list.total;
+        if !is_complete {
+            list.next = page.next;
+        }
+    }
+    Ok(list)
 }

@@ -5,9 +5,9 @@ use std::path::PathBuf;
 use clap::Args;
 use dela_protocol::api::{PublisherBasis, SqlQuery, SqlSource};
 
-use super::rows::{Format, is_specification, print_basis, print_table, shown};
+use super::rows::{Format, format_cell, is_specification, print_basis, print_table};
 use crate::args::Global;
-use crate::client::{Client, in_short_form};
+use crate::client::{Answer, Client, SqlRows, build_query, in_short_form};
 use crate::error::Error;
 use crate::lookup::DatasetName;
 use crate::output::{Output, clean, count, localised};
@@ -55,47 +55,26 @@ struct ResultBasis {
 
 impl SqlArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
-        let flagged = self.csv.then_some(Format::Csv).or(self.jsonl.then_some(Format::Jsonl));
-        let format = Format::choose(self.format.or(flagged), self.output.as_deref(), output)?;
+        let download_format = self.download_format(output)?;
         let client = global.client();
         let mut query = self.query(&client)?;
-
-        let options = [
-            (self.complete, ("_complete", "true")),
-            (self.strict, ("_strict", "true")),
-            (format.is_some(), ("_limit", "0")),
-        ];
-        let options: Vec<_> =
-            options.into_iter().filter_map(|(is_set, option)| is_set.then_some(option)).collect();
-
-        // A program that reads the JSON gets the whole lists of sources.
-        let is_whole = output.is_json() && format.is_none();
-        let request = |options: &[(&str, &str)]| client.sql(&query, options);
-        let answer = output.with_spinner("waiting for the node", || {
-            if is_whole { request(&options) } else { in_short_form(&options, request) }
-        });
-        let answer = answer.map_err(|error| {
-            let may_lack_table = self.tables.is_empty() && error.status() == Some(400);
-            let hint = "name each table of the query, as in `--table t=DATASET` for `FROM t`";
-            Error::from(error).hints(may_lack_table.then(|| hint.to_owned()))
-        })?;
-
+        let answer = self.send(&client, &query, download_format.is_some(), output)?;
         let result = &answer.value;
-        if let Some(format) = format {
+
+        if let Some(format) = download_format {
             // A download has no place for the warnings, so it is a second query on the same editions.
             for source in &result.sources {
-                pin(&mut query, source);
+                pin_to_same_rows(&mut query, source);
             }
-            format.write(
-                client.sql_download(&query, &[("_format", format.name())])?,
-                self.output.as_deref(),
-                output,
-            )?;
+            let body = client.sql_download(&query, &[("_format", format.name())])?;
+            format.write(body, self.output.as_deref(), output)?;
         } else if output.is_json() {
             return Ok(output.json(&answer.json)?);
         } else {
-            let rows =
-                result.rows.iter().map(|row| row.iter().map(|cell| shown(cell.get())).collect());
+            let rows = result
+                .rows
+                .iter()
+                .map(|row| row.iter().map(|cell| format_cell(cell.get())).collect());
             print_table(&result.columns, rows.collect(), output)?;
         }
 
@@ -106,40 +85,70 @@ impl SqlArgs {
         let ResultBasis { basis, notes } = answer.extension();
         print_basis(&basis, &notes, output);
         for source in &result.sources {
-            output.say(&clean(&describe(source)));
+            output.say(&clean(&describe_source(source)));
         }
         Ok(())
     }
 
+    /// Returns the download format that the flags select, or `None` to show a table.
+    fn download_format(&self, output: &Output) -> Result<Option<Format>, Error> {
+        let from_flag = self.csv.then_some(Format::Csv).or(self.jsonl.then_some(Format::Jsonl));
+        Format::choose(self.format.or(from_flag), self.output.as_deref(), output)
+    }
+
+    fn send(
+        &self,
+        client: &Client,
+        query: &SqlQuery,
+        is_download: bool,
+        output: &Output,
+    ) -> Result<Answer<SqlRows>, Error> {
+        let options = build_query(&[
+            ("_complete", self.complete.then_some("true")),
+            ("_strict", self.strict.then_some("true")),
+            // A download fetches its rows in a second request.
+            ("_limit", is_download.then_some("0")),
+        ]);
+        // A program that reads the JSON gets the whole lists of sources.
+        let needs_all_sources = output.is_json() && !is_download;
+        let request = |options: &[(&str, &str)]| client.sql(query, options);
+        let result = output.with_spinner("waiting for the node", || {
+            if needs_all_sources { request(&options) } else { in_short_form(&options, request) }
+        });
+
+        match result {
+            Err(error) if self.tables.is_empty() && error.status() == Some(400) => {
+                Err(Error::from(error)
+                    .hint("name each table of the query, as in `--table t=DATASET` for `FROM t`"))
+            }
+            result => Ok(result?),
+        }
+    }
+
     fn query(&self, client: &Client) -> Result<SqlQuery, Error> {
+        const BYTE_ORDER_MARK: char = '\u{feff}';
+
         let mut query = SqlQuery::default();
         query.sql = if self.query == "-" {
-            std::io::read_to_string(std::io::stdin())?.replace('\u{feff}', "")
+            std::io::read_to_string(std::io::stdin())?.replace(BYTE_ORDER_MARK, "")
         } else {
             self.query.clone()
         };
 
-        for table in &self.tables {
-            let is_set = match table.split_once('=') {
-                Some((name, value)) if name.contains('.') => query.set(name, value),
-                Some((name, value)) => {
-                    let id =
-                        match value.parse::<DatasetName>().map_err(Error::usage)?.id_or_iri(client)
-                        {
-                            // The node also knows the names that its CKAN API gives datasets.
-                            Err(error) if error.is_not_found && client.dataset(value).is_ok() => {
-                                value.to_owned()
-                            }
-                            id => id?,
-                        };
-                    let field =
+        for argument in &self.tables {
+            let is_valid = match argument.split_once('=') {
+                // `NAME.file=FILE` and the like are parameters of the API already.
+                Some((parameter, value)) if parameter.contains('.') => query.set(parameter, value),
+                Some((table_name, dataset)) => {
+                    let id = resolve_table(client, dataset)?;
+                    let kind =
                         if is_specification(client, &id) { "specification" } else { "dataset" };
-                    query.set(&format!("{name}.{field}"), &id)
+                    query.set(&format!("{table_name}.{kind}"), &id)
                 }
                 None => false,
             };
-            if !is_set {
-                return Err(Error::usage(format!("`{table}` does not name a table"))
+            if !is_valid {
+                return Err(Error::usage(format!("`{argument}` does not name a table"))
                     .hint("use NAME=ID, and NAME.file=FILE to choose a file"));
             }
         }
@@ -147,24 +156,34 @@ impl SqlArgs {
     }
 }
 
+/// Returns a name for a dataset or a specification that the node resolves itself.
+fn resolve_table(client: &Client, name: &str) -> Result<String, Error> {
+    let dataset: DatasetName = name.parse().map_err(Error::usage)?;
+    match dataset.id_or_iri(client) {
+        // The node also knows the names that its CKAN API gives datasets.
+        Err(error) if error.is_not_found && client.dataset(name).is_ok() => Ok(name.to_owned()),
+        result => result,
+    }
+}
+
 /// Makes a query read the same rows of a table as an earlier result did.
-fn pin(query: &mut SqlQuery, source: &SqlSource) {
+fn pin_to_same_rows(query: &mut SqlQuery, source: &SqlSource) {
     let Some(table) = query.tables.get_mut(&source.name) else { return };
-    let version = Some(source.rows.version.clone());
     if source.specification.is_some() {
-        table.version = version;
+        table.version = Some(source.rows.version.clone());
     } else if let Some(edition) = source.edition {
         table.file.clone_from(&source.file);
         table.edition = Some(edition.to_string());
     } else {
-        table.edition = version;
+        // A table of several files has no single edition, so its version serves as one.
+        table.edition = Some(source.rows.version.clone());
     }
 }
 
 /// Names the publishers, the licences and the files of a table in one line.
-fn describe(SqlSource { name, title, rows, .. }: &SqlSource) -> String {
+fn describe_source(SqlSource { name, title, rows, .. }: &SqlSource) -> String {
     let counts = rows.full_counts();
-    let from = match rows.editions.first() {
+    let publishers = match rows.editions.first() {
         Some(first) if counts.publishers == 1 => first.origin.publisher.clone(),
         _ => format!("{} publishers", counts.publishers),
     };
@@ -177,5 +196,5 @@ fn describe(SqlSource { name, title, rows, .. }: &SqlSource) -> String {
         [only] => format!("{}, edition {}", only.file, only.edition.short()),
         _ => format!("{} files", counts.editions),
     };
-    format!("{name}: {title}, from {from} ({licences}); {files}")
+    format!("{name}: {title}, from {publishers} ({licences}); {files}")
 }

@@ -33,7 +33,7 @@ impl StatusArgs {
     fn check(client: &Client, output: &mut Output) -> Result<(), Error> {
         let answer = client.status()?;
         let status = &answer.value;
-        let state = output.label(status, "state", describe_state(status.state).0);
+        let state = output.enum_label(status, "state", state_label(status.state));
         if output.is_json() {
             output.json(&answer.json)?;
         }
@@ -54,20 +54,20 @@ impl StatusArgs {
     }
 
     fn show(status: &Status, client: &Client, output: &mut Output) -> Result<(), Error> {
-        let (state, advice) = describe_state(status.state);
-        let state = output.label(&status, "state", state);
+        let state = output.enum_label(&status, "state", state_label(status.state));
         output.heading(&format!(
             "{} at {} is {state}",
             clean(&status.agency_name),
             client.node()
         ))?;
         output.field("reason", status.reason.as_deref().unwrap_or_default())?;
-        let is_shown = |trouble: &&Trouble| Some(&trouble.message) == status.reason.as_ref();
-        for trouble in status.troubles.iter().filter(|trouble| !is_shown(trouble)) {
+        let is_shown_as_reason =
+            |trouble: &&Trouble| Some(&trouble.message) == status.reason.as_ref();
+        for trouble in status.troubles.iter().filter(|trouble| !is_shown_as_reason(trouble)) {
             output.field("alert", &trouble.message)?;
         }
         if let Some(recovery) = status.recovery {
-            output.field("own catalogue", &progress(&recovery))?;
+            output.field("own catalogue", &describe_recovery(&recovery))?;
         }
 
         output.field("federation", &status.federation.name)?;
@@ -79,8 +79,9 @@ impl StatusArgs {
         output.field("agency", &status.agency.to_string())?;
         let position = status.position.map(position);
         let is_recovering = status.state == NodeState::Recovering;
-        let absent = if is_recovering { "not recovered yet" } else { "nothing published yet" };
-        output.field("position", position.as_deref().unwrap_or(absent))?;
+        let without_position =
+            if is_recovering { "not recovered yet" } else { "nothing published yet" };
+        output.field("position", position.as_deref().unwrap_or(without_position))?;
         output.field("peers", &number(status.peers))?;
 
         if status.behind > 0 {
@@ -91,7 +92,7 @@ impl StatusArgs {
             output.field("search", &format!("{changes} not indexed yet"))?;
         }
         if status.sources.total > 0 {
-            output.field("sources", &sources(status.sources))?;
+            output.field("sources", &describe_sources(status.sources))?;
         }
 
         for address in &status.addresses {
@@ -105,7 +106,7 @@ impl StatusArgs {
         for trouble in &status.troubles {
             output.suggest(&trouble.hint);
         }
-        if let Some(advice) = advice {
+        if let Some(advice) = advice_for_state(status.state) {
             output.suggest(advice);
         } else if status.peers == 0 {
             output.suggest("no peer is connected; start `delad` with `--peer ADDRESS`");
@@ -146,48 +147,53 @@ pub(super) fn warn_of_alerts(global: &Global, output: &mut Output) {
     }
 }
 
-/// Returns the label of a node state, and a hint if there is one.
-fn describe_state(state: NodeState) -> (&'static str, Option<&'static str>) {
+const fn state_label(state: NodeState) -> &'static str {
     match state {
-        NodeState::Ready => ("ready", None),
-        NodeState::CatchingUp => (
-            "catching up",
-            Some("search already works; the node is still fetching records that peers announced"),
+        NodeState::Ready => "ready",
+        NodeState::CatchingUp => "catching up",
+        NodeState::Confirming => "confirming",
+        NodeState::Recovering => "recovering",
+        NodeState::Impaired => "impaired",
+    }
+}
+
+const fn advice_for_state(state: NodeState) -> Option<&'static str> {
+    match state {
+        NodeState::Ready | NodeState::Impaired => None,
+        NodeState::CatchingUp => {
+            Some("search already works; the node is still fetching records that peers announced")
+        }
+        NodeState::Confirming => Some(
+            "the node serves requests, and will publish once a peer has confirmed your agency's \
+             catalogue",
         ),
-        NodeState::Confirming => (
-            "confirming",
-            Some(
-                "the node serves requests, and will publish once a peer has confirmed your \
-                 agency's catalogue",
-            ),
+        NodeState::Recovering => Some(
+            "search works; the node will publish again once it has recovered your agency's \
+             catalogue",
         ),
-        NodeState::Recovering => (
-            "recovering",
-            Some(
-                "search works; the node will publish again once it has recovered your agency's \
-                 catalogue",
-            ),
-        ),
-        NodeState::Impaired => ("impaired", None),
     }
 }
 
 /// Formats the number of sources, and how many of them need attention.
-fn sources(sources: SourcesStatus) -> String {
-    let troubled = [
+fn describe_sources(sources: SourcesStatus) -> String {
+    let counts_by_trouble = [
         (sources.failing, "failing"),
         (sources.refused, "rejected for errors"),
         (sources.suspicious, "missing many datasets"),
     ];
-    let troubled = troubled.into_iter().filter(|(count, _)| *count > 0);
     let mut parts = vec![number(sources.total)];
-    parts.extend(troubled.map(|(count, state)| format!("{} {state}", number(count))));
-    let advice = if parts.len() > 1 { ": see `dela sources`" } else { "" };
+    let mut advice = "";
+    for (count, trouble) in counts_by_trouble {
+        if count > 0 {
+            parts.push(format!("{} {trouble}", number(count)));
+            advice = ": see `dela sources`";
+        }
+    }
     format!("{}{advice}", parts.join(", "))
 }
 
 /// Formats the progress of recovering the agency's own catalogue.
-fn progress(recovery: &RecoveryStatus) -> String {
+fn describe_recovery(recovery: &RecoveryStatus) -> String {
     format!(
         "{} of {} records; epoch {}, number {} of {}; {}",
         number(recovery.records),

@@ -96,12 +96,14 @@ impl AddArgs {
         let client = global.writing_client(&self.token, output);
         let dataset = self.dataset.as_ref().map(|name| name.resolve_own(&client)).transpose()?;
         let role = self.role.unwrap_or(Role::Publish);
-        let new = NewToken { name: self.name.clone(), role, until: self.until.clone() };
-        let answer = client.add_token_for(dataset, new)?;
+        let request = NewToken { name: self.name.clone(), role, until: self.until.clone() };
+        let answer = client.add_token_for(dataset, request)?;
 
         let NamedToken { name, until, .. } = &answer.value.named;
-        let requested = self.until.as_deref().and_then(Day::from_typed).map(|day| day.to_string());
-        if *until != requested
+        let requested_until =
+            self.until.as_deref().and_then(Day::from_typed).map(|day| day.to_string());
+        // The node limits the expiry date of a token that stems from a work account.
+        if *until != requested_until
             && let Some(until) = until
         {
             output.warning(&format!(
@@ -131,21 +133,25 @@ impl ListArgs {
             output.say("there are no tokens other than the operator's");
             return Ok(());
         }
-        let mut table = Table::new([Left("NAME"), Left("ROLE"), Left("CREATED"), Left("EXPIRES")]);
+
         // `NamedToken` lacks `is_disabled` and `dataset`, so they are read from the raw JSON.
-        let listed: serde_json::Value = serde_json::from_str(&answer.json).unwrap_or_default();
-        for (place, one) in answer.value.tokens.iter().enumerate() {
-            let until = one.until.as_deref().unwrap_or("never");
-            let until = match (one.has_ended, listed["tokens"][place]["is_disabled"] == true) {
-                (true, _) => format!("{until} (expired)"),
-                (false, true) => format!("{until} (disabled)"),
-                (false, false) => until.to_owned(),
+        let raw_list: serde_json::Value = serde_json::from_str(&answer.json).unwrap_or_default();
+        let mut table = Table::new([Left("NAME"), Left("ROLE"), Left("CREATED"), Left("EXPIRES")]);
+        for (index, token) in answer.value.tokens.iter().enumerate() {
+            let raw_token = &raw_list["tokens"][index];
+            let last_day = token.until.as_deref().unwrap_or("never");
+            let expires = if token.has_ended {
+                format!("{last_day} (expired)")
+            } else if raw_token["is_disabled"] == true {
+                format!("{last_day} (disabled)")
+            } else {
+                last_day.to_owned()
             };
-            let role = match listed["tokens"][place]["dataset"].as_str() {
+            let role = match raw_token["dataset"].as_str() {
                 Some(dataset) => format!("upload to {dataset:.8}"),
-                None => output.label(one, "role", &one.role.to_string()),
+                None => output.enum_label(token, "role", &token.role.to_string()),
             };
-            table.row([one.name.clone(), role, moment(one.made_at), until]);
+            table.row([token.name.clone(), role, moment(token.made_at), expires]);
         }
         Ok(output.table(&table)?)
     }

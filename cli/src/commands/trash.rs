@@ -166,39 +166,48 @@ impl RestoreArgs {
             return self.restore(client, file, output);
         }
 
-        let mut files = client.trash()?.value.files;
-        let mut failed = 0;
-        if files.is_empty() {
+        let trashed_files = client.trash()?.value.files;
+        if trashed_files.is_empty() {
             output.say("the trash is empty");
         }
+        let mut to_restore = Vec::new();
+        for file in trashed_files {
+            match self.reason_to_skip(&file) {
+                Some(reason) => output.warning(&format!(
+                    "{} ({}) stays in the trash: {reason}",
+                    name_of(&file),
+                    file.id
+                )),
+                None => to_restore.push(file),
+            }
+        }
+        self.confirm_republishing(&to_restore, output)?;
 
-        files.retain(|file| {
-            let why = match file.reason.as_str() {
-                "removed" => "it was removed or replaced; name it to restore it",
-                "superseded" => "it shows more than the newest edition; name it to restore it",
-                "withdrawn" if !self.confirm.can_confirm() => {
-                    "its dataset was withdrawn; name it, or pass --yes, to publish that again"
-                }
-                _ => return true,
-            };
-            output.warning(&format!("{} ({}) stays in the trash: {why}", name_of(file), file.id));
-            false
-        });
-
-        self.confirm_republishing(&files, output)?;
-        for file in &files {
+        let mut failure_count = 0;
+        for file in &to_restore {
             if let Err(error) = self.restore(client, &file.id, output) {
                 output.warning(&format!("{} ({}) stays in the trash", name_of(file), file.id));
                 error.report(output);
-                failed += 1;
+                failure_count += 1;
             }
         }
-
-        if failed > 0 {
-            let failed = count(failed, "file was", "files were");
-            return Err(Error::refused(format!("{failed} not restored")));
+        if failure_count > 0 {
+            let files = count(failure_count, "file was", "files were");
+            return Err(Error::refused(format!("{files} not restored")));
         }
         Ok(())
+    }
+
+    /// Returns why `--all` leaves a file in the trash, if it does.
+    fn reason_to_skip(&self, file: &TrashedFile) -> Option<&'static str> {
+        match file.reason.as_str() {
+            "removed" => Some("it was removed or replaced; name it to restore it"),
+            "superseded" => Some("it shows more than the newest edition; name it to restore it"),
+            "withdrawn" if !self.confirm.can_confirm() => {
+                Some("its dataset was withdrawn; name it, or pass --yes, to publish that again")
+            }
+            _ => None,
+        }
     }
 
     /// Lists the files whose datasets were withdrawn, since restoring them undoes the withdrawal.
@@ -252,31 +261,33 @@ pub(super) fn save_new(
     download: impl FnOnce() -> Result<Box<dyn Read>, ClientError>,
     output: &mut Output,
 ) -> Result<(), Error> {
-    let shown = path.display();
+    let display_path = path.display();
     if path.exists() {
-        return Err(Error::refused(format!("{shown} already exists")).hint("give a new file name"));
+        return Err(
+            Error::refused(format!("{display_path} already exists")).hint("give a new file name")
+        );
     }
     let written = write_file(path, download()?)?;
-    output.say(&format!("saved {} as {shown}", bytes(written)));
+    output.say(&format!("saved {} as {display_path}", bytes(written)));
     Ok(())
 }
 
 impl EmptyArgs {
     fn run(&self, client: &Client, output: &mut Output) -> Result<(), Error> {
-        super::removal::confirm_despite_twin(client, &self.confirm, output)?;
-        let (deleted, json) = if let Some(file) = &self.file {
+        super::removal::confirm_if_second_node_exists(client, &self.confirm, output)?;
+        let (deleted_count, json) = if let Some(file) = &self.file {
             self.confirm_deletion(&clean(file), output)?;
             let answer = client.delete_trashed(file)?;
             (answer.value.files.len(), answer.json)
         } else {
             self.delete_listed(client, output)?
         };
-        let message = format!("Deleted {}", count(deleted as u64, "file", "files"));
+        let message = format!("Deleted {}", count(deleted_count as u64, "file", "files"));
         Ok(output.json_or_done(&json, &message)?)
     }
 
     fn confirm_deletion(&self, names: &str, output: &mut Output) -> Result<(), Error> {
-        self.confirm.ask(&[format!("permanently delete, with all editions: {names}")], None, output)
+        self.confirm.ask(&[format!("permanently delete, with all editions: {names}")], output)
     }
 
     /// Deletes the files that are in the trash now, by id, so that a file that arrives during the

@@ -33,63 +33,70 @@ pub(crate) struct WatchArgs {
 impl WatchArgs {
     pub(crate) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.client();
-        let mut last = self.since;
-        let mut left = self.limit.unwrap_or(u64::MAX);
-        let mut events = client.events(last)?;
+        let mut last_seen = self.since;
+        let mut remaining = self.limit.unwrap_or(u64::MAX);
+        let mut events = client.events(last_seen)?;
         output.say(&format!("Following {}; stop with Ctrl-C", client.node()));
         loop {
-            while let Some(Ok((event, unknown))) = events.next_of_any_kind() {
-                global.unknown.record(&event.event, unknown);
+            while let Some(Ok((event, unknown_values))) = events.next_of_any_kind() {
+                global.unknown.record(&event.event, unknown_values);
                 show(&event, output)?;
                 // The stream is endless, so the log must not grow. The printed line already shows
                 // the value.
                 drop(global.unknown.take());
-                left -= 1;
-                if left == 0 {
+                remaining -= 1;
+                if remaining == 0 {
                     return Ok(());
                 }
             }
-            last = events.resume_after().or(last);
+            last_seen = events.resume_after().or(last_seen);
             output.warning(&format!("{} closed the event stream; reconnecting", client.node()));
-            events = reconnect(&client, last)?;
+            events = reconnect(&client, last_seen)?;
         }
     }
 }
 
 /// Reopens the event stream, retrying with backoff for as long as a node's restart takes.
-fn reconnect(client: &Client, last: Option<u64>) -> Result<Events, ClientError> {
-    for pause in RETRY_DELAYS_S {
-        thread::sleep(Duration::from_secs(pause));
-        match client.events(last) {
+fn reconnect(client: &Client, last_seen: Option<u64>) -> Result<Events, ClientError> {
+    for delay_s in RETRY_DELAYS_S {
+        thread::sleep(Duration::from_secs(delay_s));
+        match client.events(last_seen) {
             Err(ClientError::Unreachable { .. } | ClientError::BrokenOff { .. }) => {}
-            settled => return settled,
+            result => return result,
         }
     }
-    client.events(last)
+    client.events(last_seen)
 }
 
-fn show(event: &ServerEvent, output: &mut Output) -> Result<(), Error> {
+fn show(server_event: &ServerEvent, output: &mut Output) -> Result<(), Error> {
+    let ServerEvent { event, json } = server_event;
     if output.is_json() {
-        return Ok(output.json_line(&event.json)?);
+        return Ok(output.json_line(json)?);
     }
-    // A kind that this version does not know is shown as the node names it.
-    let fields: serde_json::Value = serde_json::from_str(&event.json).unwrap_or_default();
-    let kind = fields["kind"].as_str().filter(|kind| *kind != "dataset");
-    let event = &event.event;
-    let what = match event.event {
+    let action = match event.event {
         EventKind::Published => "published",
         EventKind::Withdrawn => "withdrawn",
     };
-    let what = output.label(event, "event", what);
+    let action = output.enum_label(event, "event", action);
     let title = if event.title.is_empty() { &event.iri } else { &event.title };
     // The kind comes last, so that scripts find the other columns in the same place on each line.
-    let kind = kind.map_or_default(|kind| format!("  [{}]", clean(kind).replace('_', " ")));
     Ok(output.line(&format!(
-        "{}  {:>6}  {what}  {}  {}  ({}){kind}",
+        "{}  {:>6}  {action}  {}  {}  ({}){}",
         moment(event.at),
         event.number,
         event.id.short(),
         clean(title),
-        clean(&event.agency_name)
+        clean(&event.agency_name),
+        entry_kind_suffix(json)
     ))?)
+}
+
+/// Returns the kind of entry in brackets, unless it is a dataset.
+fn entry_kind_suffix(event_json: &str) -> String {
+    // A kind that this version does not know is shown as the node names it.
+    let fields: serde_json::Value = serde_json::from_str(event_json).unwrap_or_default();
+    match fields["kind"].as_str() {
+        None | Some("dataset") => String::new(),
+        Some(kind) => format!("  [{}]", clean(kind).replace('_', " ")),
+    }
 }

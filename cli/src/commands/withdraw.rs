@@ -52,11 +52,11 @@ impl WithdrawArgs {
             .resolve_full_id(&client)?;
         // A script that feeds ids to this command gets no new question.
         if std::io::stdin().is_terminal() && self.confirm.can_ask() {
-            let found = client.dataset(&id)?.value.summary;
-            let name = title(&found.title, output.languages(), &found.iri);
+            let dataset = client.dataset(&id)?.value.summary;
+            let name = title(&dataset.title, output.languages(), &dataset.iri);
             let consequence =
                 format!("withdraw \"{name}\" from every node, and move its files to the trash");
-            self.confirm.ask(&[consequence], None, output)?;
+            self.confirm.ask(&[consequence], output)?;
         }
         let answer = client.withdraw(&id, &self.reason).map_err(|error| {
             let cannot_publish = error.status() == Some(503);

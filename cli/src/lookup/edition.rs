@@ -28,15 +28,16 @@ impl FromStr for EditionName {
 }
 
 /// Returns the name of the only file with this address in a dataset's JSON, or else the name as it is.
-pub(crate) fn file_behind(dataset: &str, name: &str) -> String {
-    let dataset: serde_json::Value = serde_json::from_str(dataset).unwrap_or_default();
-    let files = dataset["files"].as_array().map_or(&[][..], Vec::as_slice);
-    let addressed: Vec<_> = files.iter().filter(|file| file["address"] == name).collect();
-    match addressed.as_slice() {
-        [only] if files.iter().all(|file| file["name"] != name) => {
-            only["name"].as_str().unwrap_or(name).to_owned()
-        }
-        _ => name.to_owned(),
+pub(crate) fn file_name_for_address(dataset_json: &str, name_or_address: &str) -> String {
+    let dataset: serde_json::Value = serde_json::from_str(dataset_json).unwrap_or_default();
+    let files = dataset["files"].as_array().map_or_default(Vec::as_slice);
+
+    let is_name = files.iter().any(|file| file["name"] == name_or_address);
+    let with_address: Vec<_> =
+        files.iter().filter(|file| file["address"] == name_or_address).collect();
+    match with_address.as_slice() {
+        [file] if !is_name => file["name"].as_str().unwrap_or(name_or_address).to_owned(),
+        _ => name_or_address.to_owned(),
     }
 }
 
@@ -52,32 +53,37 @@ impl EditionName {
             return Ok(hash);
         }
         let answer = client.dataset(dataset)?;
-        let file = file.map(|name| file_behind(&answer.json, name));
-        self.among(&answer.value.files, file.as_deref())
+        let file = file.map(|name| file_name_for_address(&answer.json, name));
+        self.resolve_among(&answer.value.files, file.as_deref())
     }
 
     /// Like [`Self::resolve`], among files that have been fetched.
-    pub(crate) fn among(&self, files: &[DataFile], name: Option<&str>) -> Result<FileId, Error> {
-        if let Ok(hash) = self.0.parse() {
-            return Ok(hash);
+    pub(crate) fn resolve_among(
+        &self,
+        files: &[DataFile],
+        file_name: Option<&str>,
+    ) -> Result<FileId, Error> {
+        let Self(prefix) = self;
+        if let Ok(whole_hash) = prefix.parse() {
+            return Ok(whole_hash);
         }
 
-        let named = files.iter().filter(|file| name.is_none_or(|name| file.name == name));
-        let hashes = named.flat_map(|file| &file.editions).map(|edition| edition.file);
-        let mut matching: BTreeSet<_> =
-            hashes.filter(|hash| hash.to_string().starts_with(&self.0)).collect();
-        let hint =
-            "`dela files DATASET` lists the editions; a multi-file table needs its whole hash";
-        match matching.pop_first() {
-            Some(only) if matching.is_empty() => Ok(only),
-            Some(_) => Err(Error::refused(format!("several editions begin with {}", self.0))
-                .hint("give more digits")),
-            None => Err(Error::not_found(format!(
-                "no edition of {} begins with {}",
-                name.unwrap_or("a file"),
-                self.0
-            ))
-            .hint(hint)),
+        let mut matching_hashes: BTreeSet<FileId> = files
+            .iter()
+            .filter(|file| file_name.is_none_or(|name| file.name == name))
+            .flat_map(|file| &file.editions)
+            .map(|edition| edition.file)
+            .filter(|hash| hash.to_string().starts_with(prefix))
+            .collect();
+        if matching_hashes.len() > 1 {
+            let error = Error::refused(format!("several editions begin with {prefix}"));
+            return Err(error.hint("give more digits"));
         }
+        matching_hashes.pop_first().ok_or_else(|| {
+            let file = file_name.unwrap_or("a file");
+            Error::not_found(format!("no edition of {file} begins with {prefix}")).hint(
+                "`dela files DATASET` lists the editions; a multi-file table needs its whole hash",
+            )
+        })
     }
 }

@@ -33,19 +33,19 @@ impl Output {
     ) -> io::Result<()> {
         let language = Language::of_tag(self.language()).unwrap_or(Language::English);
         let mut findings: Vec<&Finding> = report.warnings.iter().collect();
-        // Warnings about privacy and about lost changes precede the gaps in the description.
-        findings.sort_by_key(|finding| {
-            is_gap(finding).then(|| (finding.severity, rank(&finding.rule)))
-        });
+        // Warnings about privacy and about lost changes have the key `None`, so they precede the
+        // gaps in the description.
+        findings.sort_by_key(|finding| is_gap(finding).then(|| gap_priority(finding)));
+
         for finding in findings.iter().take(shown_max) {
             let severity = self.severity(finding, Verdict::Accepted);
-            let plain = PlainFinding::new(finding, language, Medium::Terminal);
-            let message = clean(plain.message);
+            let wording = PlainFinding::new(finding, language, Medium::Terminal);
+            let message = clean(wording.message);
             let rule = clean(&finding.rule);
             self.line(&format!("dataset: {severity}: {message} [{rule}]"))?;
-            self.field("why", plain.why)?;
-            let remedy = remedy(finding, report, language);
-            self.field("remedy", remedy.as_deref().unwrap_or(plain.remedy))?;
+            self.field("why", wording.why)?;
+            let specific_remedy = remedy_for(finding, report, language);
+            self.field("remedy", specific_remedy.as_deref().unwrap_or(wording.remedy))?;
         }
         self.omitted_findings(findings.len(), shown_max)
     }
@@ -53,21 +53,26 @@ impl Output {
     /// Prints a report's warnings, and one line about the gaps in its description.
     pub(crate) fn summarise_findings(&mut self, report: &PublishReport) {
         let language = Language::of_tag(self.language()).unwrap_or(Language::English);
-        let message = |finding| PlainFinding::new(finding, language, Medium::Terminal).message;
+        let plain_message =
+            |finding| PlainFinding::new(finding, language, Medium::Terminal).message;
         let (gaps, warnings): (Vec<_>, Vec<_>) =
             report.warnings.iter().partition(|finding| is_gap(finding));
+
         for warning in warnings {
-            let text =
-                if is_about_description(warning) { message(warning) } else { &warning.message };
-            self.warning(&clean(text));
+            let message = if is_about_description(warning) {
+                plain_message(warning)
+            } else {
+                &warning.message
+            };
+            self.warning(&clean(message));
         }
 
-        if let Some(first) = gaps.iter().min_by_key(|gap| (gap.severity, rank(&gap.rule))) {
-            let gaps = count(gaps.len() as u64, "gap", "gaps");
+        if let Some(worst_gap) = gaps.iter().min_by_key(|gap| gap_priority(gap)) {
+            let gap_count = count(gaps.len() as u64, "gap", "gaps");
             let id = report.id.short();
             self.suggest(&format!(
-                "the description has {gaps} ({}); `dela export {id} | dela check -` lists them",
-                message(first)
+                "the description has {gap_count} ({}); `dela export {id} | dela check -` lists them",
+                plain_message(worst_gap)
             ));
         }
     }
@@ -79,7 +84,7 @@ impl Output {
             (Severity::Error, Verdict::Accepted) => "required",
             (Severity::Warning, _) => "warning",
         };
-        self.label(finding, "severity", known)
+        self.enum_label(finding, "severity", known)
     }
 
     /// Prints how many findings exceed `shown_max`, if any do.
@@ -104,28 +109,39 @@ fn is_about_description(finding: &Finding) -> bool {
         .is_some_and(|(prefix, _)| ["dcat", "dcatap", "dcterms", "adms", "foaf"].contains(&prefix))
 }
 
+/// Returns a sort key that puts the most important gap first.
+fn gap_priority(gap: &Finding) -> impl Ord + use<> {
+    (gap.severity, rank(&gap.rule))
+}
+
 /// Returns the flag or the page with which a finding is fixed, if it concerns a field.
-fn remedy(finding: &Finding, report: &PublishReport, language: Language) -> Option<String> {
-    let flags = match finding.rule.as_str() {
-        "dataset-title-language" => Some("--title 'TEXT@sv'"),
-        "dataset-description-language" => Some("--description 'TEXT@sv'"),
-        "dataset-keyword-language" => Some("--keyword 'TEXT@sv'"),
-        rule => {
-            let field = Field::of(rule)?;
-            let is_agency = agency_of_profile(&finding.subject).is_some();
-            if is_agency && matches!(field, Field::PublisherType | Field::PublisherNumber) {
-                return Some(IN_SETUP.text(language).to_owned());
-            }
-            flags(field)
-        }
-    };
-    Some(match flags {
-        Some(flags) => format!("{} {flags}", WITH_FLAG.text(language)),
+fn remedy_for(finding: &Finding, report: &PublishReport, language: Language) -> Option<String> {
+    let with_flags = |flags: &str| format!("{} {flags}", WITH_FLAG.text(language));
+    if let Some(flags) = flags_for_language_rule(&finding.rule) {
+        return Some(with_flags(flags));
+    }
+
+    let field = Field::of(&finding.rule)?;
+    let is_about_agency = agency_of_profile(&finding.subject).is_some();
+    if is_about_agency && matches!(field, Field::PublisherType | Field::PublisherNumber) {
+        return Some(IN_SETUP.text(language).to_owned());
+    }
+    Some(match flags_for_field(field) {
+        Some(flags) => with_flags(flags),
         None => format!("{} /share/dataset?of={}", IN_FORM.text(language), report.id),
     })
 }
 
-fn flags(field: Field) -> Option<&'static str> {
+fn flags_for_language_rule(rule: &str) -> Option<&'static str> {
+    match rule {
+        "dataset-title-language" => Some("--title 'TEXT@sv'"),
+        "dataset-description-language" => Some("--description 'TEXT@sv'"),
+        "dataset-keyword-language" => Some("--keyword 'TEXT@sv'"),
+        _ => None,
+    }
+}
+
+fn flags_for_field(field: Field) -> Option<&'static str> {
     Some(match field {
         Field::Licence => "--licence LICENCE",
         Field::PublisherType => "--publisher-type TYPE",

@@ -34,39 +34,20 @@ pub(crate) fn pretty_print(json: &str) -> String {
     let mut text = String::with_capacity(json.len() * 2);
     let mut depth = 0_usize;
     let mut characters = json.chars().peekable();
-    let mut in_text = false;
 
     while let Some(character) = characters.next() {
-        if in_text {
-            match character {
-                '\\' => {
-                    text.push(character);
-                    text.extend(characters.next());
-                }
-                c if is_terminal_control(c) => {
-                    write!(text, "\\u{:04x}", u32::from(c))
-                        .expect("writing to a String cannot fail");
-                }
-                c => {
-                    in_text = c != '"';
-                    text.push(c);
-                }
-            }
-            continue;
-        }
-
         match character {
             c if c.is_whitespace() => {}
             '"' => {
-                in_text = true;
                 text.push(character);
+                copy_rest_of_string(&mut characters, &mut text);
             }
             '{' | '[' => {
                 text.push(character);
                 while characters.next_if(|next| next.is_whitespace()).is_some() {}
                 // An empty object or array stays on one line.
-                if let Some(end) = characters.next_if(|next| matches!(next, '}' | ']')) {
-                    text.push(end);
+                if let Some(closing) = characters.next_if(|next| matches!(next, '}' | ']')) {
+                    text.push(closing);
                 } else {
                     depth += 1;
                     new_line(&mut text, depth);
@@ -86,6 +67,27 @@ pub(crate) fn pretty_print(json: &str) -> String {
         }
     }
     text
+}
+
+/// Copies a JSON string from after its opening quote, and escapes terminal control characters.
+fn copy_rest_of_string(characters: &mut impl Iterator<Item = char>, text: &mut String) {
+    while let Some(character) = characters.next() {
+        match character {
+            '"' => {
+                text.push(character);
+                return;
+            }
+            '\\' => {
+                let escaped = characters.next();
+                text.push(character);
+                text.extend(escaped);
+            }
+            c if is_terminal_control(c) => {
+                write!(text, "\\u{:04x}", u32::from(c)).expect("writing to a String cannot fail");
+            }
+            c => text.push(c),
+        }
+    }
 }
 
 fn new_line(text: &mut String, depth: usize) {

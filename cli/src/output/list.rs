@@ -42,30 +42,36 @@ impl Output {
 }
 
 fn csv(items: &[Value], languages: &[&str]) -> String {
+    if items.is_empty() {
+        return String::new();
+    }
+    let columns = column_names(items);
+    let mut csv = csv_line(&columns);
+    for item in items {
+        let cells: Vec<_> = columns.iter().map(|name| cell_text(&item[name], languages)).collect();
+        csv.push_str(&csv_line(&cells));
+    }
+    csv
+}
+
+/// Returns the names of all fields that any item has.
+fn column_names(items: &[Value]) -> Vec<&str> {
     let names = items.iter().filter_map(Value::as_object).flat_map(|item| item.keys());
     let mut columns = Vec::from_iter(names.map(String::as_str).collect::<BTreeSet<_>>());
     // The sort is stable, so the leading columns come first and both groups stay alphabetical.
     columns.sort_by_key(|name| !LEADING.contains(name));
-    let line = |cells: Vec<String>| {
-        let fields: Vec<_> = cells.iter().map(|cell| spreadsheet_field(cell, ',')).collect();
-        fields.join(",") + "\n"
-    };
-    let header = items.first().map(|_| columns.iter().map(ToString::to_string).collect());
-    let rows =
-        items.iter().map(|item| columns.iter().map(|name| cell(&item[name], languages)).collect());
-    header.into_iter().chain(rows).map(line).collect()
+    columns
+}
+
+fn csv_line(cells: &[impl AsRef<str>]) -> String {
+    let fields: Vec<_> = cells.iter().map(|cell| spreadsheet_field(cell.as_ref(), ',')).collect();
+    fields.join(",") + "\n"
 }
 
 /// Returns a value as text. Translated texts are given in one language, and objects as JSON.
-fn cell(value: &Value, languages: &[&str]) -> String {
-    if let Ok(mut texts) = Vec::<Text>::deserialize(value) {
-        let is_in = |text: &Text, language: &str| text.language.as_deref() == Some(language);
-        let preferred =
-            languages.iter().find(|language| texts.iter().any(|text| is_in(text, language)));
-        if let Some(language) = preferred {
-            texts.retain(|text| text.language.is_none() || is_in(text, language));
-        }
-        return texts.into_iter().map(|text| text.text).collect::<Vec<_>>().join("; ");
+fn cell_text(value: &Value, languages: &[&str]) -> String {
+    if let Ok(translations) = Vec::<Text>::deserialize(value) {
+        return in_preferred_language(translations, languages).join("; ");
     }
     match value {
         Value::Null => String::new(),
@@ -75,6 +81,16 @@ fn cell(value: &Value, languages: &[&str]) -> String {
         }
         other => other.to_string(),
     }
+}
+
+/// Returns the texts in the first of `languages` that any has, and those without a language.
+fn in_preferred_language(mut texts: Vec<Text>, languages: &[&str]) -> Vec<String> {
+    let is_in = |text: &Text, language: &str| text.language.as_deref() == Some(language);
+    let is_available = |language: &str| texts.iter().any(|text| is_in(text, language));
+    if let Some(language) = languages.iter().find(|language| is_available(language)) {
+        texts.retain(|text| text.language.is_none() || is_in(text, language));
+    }
+    texts.into_iter().map(|text| text.text).collect()
 }
 
 #[cfg(test)]

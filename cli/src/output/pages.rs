@@ -13,19 +13,26 @@ pub(crate) fn elements(page: &str, list: &str) -> serde_json::Result<Vec<Box<Raw
 }
 
 /// Returns the first page with the elements of all pages in `list`, and `next` as its cursor.
-pub(crate) fn join(pages: &[String], list: &str, next: Option<&str>) -> serde_json::Result<String> {
+pub(crate) fn join(
+    pages: &[String],
+    list_field: &str,
+    next_cursor: Option<&str>,
+) -> serde_json::Result<String> {
+    // The other fields are those of the first page.
     let mut joined: Fields = match pages {
         [] => Fields::new(),
         [only] => return Ok(only.clone()),
         [first, ..] => serde_json::from_str(first)?,
     };
-    let mut all = Vec::new();
+
+    let mut all_elements = Vec::new();
     for page in pages {
-        all.extend(elements(page, list)?);
+        all_elements.extend(elements(page, list_field)?);
     }
-    joined.insert(list.to_owned(), to_raw_value(&all)?);
-    match next {
-        Some(next) => joined.insert("next".to_owned(), to_raw_value(next)?),
+    joined.insert(list_field.to_owned(), to_raw_value(&all_elements)?);
+
+    match next_cursor {
+        Some(cursor) => joined.insert("next".to_owned(), to_raw_value(cursor)?),
         None => joined.remove("next"),
     };
     serde_json::to_string(&joined)

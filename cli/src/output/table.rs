@@ -7,6 +7,9 @@ use super::text;
 /// The minimum width of a truncated column, which keeps one word of a title legible.
 const CUT_COLUMNS_MIN: usize = 12;
 
+/// The space between two columns.
+const GAP: &str = "  ";
+
 /// How a column is laid out.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Column<'n> {
@@ -19,6 +22,10 @@ pub(crate) enum Column<'n> {
 }
 
 impl<'n> Column<'n> {
+    const fn is_truncatable(self) -> bool {
+        matches!(self, Self::Cut(_))
+    }
+
     const fn name(self) -> &'n str {
         match self {
             Self::Left(name) | Self::Right(name) | Self::Cut(name) => name,
@@ -47,75 +54,89 @@ impl<'n> Table<'n> {
     }
 
     /// Drops the trailing columns that do not fit even when truncated, and returns their number.
-    pub(crate) fn narrow(&mut self, columns_max: usize) -> usize {
-        let mut room = columns_max + 2;
-        let fit = self.widths(None).into_iter().zip(&self.columns).take_while(|(width, column)| {
-            let is_cut = matches!(column, Column::Cut(_));
-            let least = 2 + if is_cut { (*width).min(CUT_COLUMNS_MIN) } else { *width };
-            let fits = least <= room;
-            room = room.saturating_sub(least);
-            fits
-        });
+    pub(crate) fn narrow(&mut self, line_width_max: usize) -> usize {
+        // Each column is counted with the gap after it, which the last one does not need.
+        let mut room = line_width_max + GAP.len();
+        let mut fitting_count = 0;
+        for (width, column) in self.natural_widths().into_iter().zip(&self.columns) {
+            let width_min =
+                if column.is_truncatable() { width.min(CUT_COLUMNS_MIN) } else { width };
+            let needed = width_min + GAP.len();
+            if needed > room {
+                break;
+            }
+            room -= needed;
+            fitting_count += 1;
+        }
 
-        let column_count = self.columns.len();
-        let fitting_count = fit.count().max(1);
-        self.columns.truncate(fitting_count);
-        column_count.saturating_sub(fitting_count)
+        let kept_count = fitting_count.max(1);
+        let dropped_count = self.columns.len().saturating_sub(kept_count);
+        self.columns.truncate(kept_count);
+        dropped_count
     }
 
     /// Renders the heading and the rows, truncated to `columns_max` if it is set.
     pub(crate) fn lines(&self, columns_max: Option<usize>, head: Style) -> Vec<String> {
-        let widths = self.widths(columns_max);
+        let widths = self.column_widths(columns_max);
         let names: Vec<String> = self.columns.iter().map(|c| c.name().to_owned()).collect();
-        let title = self.line(&names, &widths);
+        let title = self.render_line(&names, &widths);
         let mut lines = vec![format!("{head}{title}{head:#}")];
-        lines.extend(self.rows.iter().map(|row| self.line(row, &widths)));
+        lines.extend(self.rows.iter().map(|row| self.render_line(row, &widths)));
         lines
     }
 
-    /// Returns the width of each column, narrowing the truncatable ones to fit `columns_max`.
-    fn widths(&self, columns_max: Option<usize>) -> Vec<usize> {
-        let mut widths: Vec<usize> = (0..self.columns.len())
-            .map(|index| {
-                let cells = self.rows.iter().filter_map(|row| row.get(index));
-                let widest = cells.map(|cell| text::width(cell)).max().unwrap_or(0);
-                widest.max(self.columns.get(index).map_or(0, |column| text::width(column.name())))
-            })
-            .collect();
+    /// Returns the width of each column, narrowing the truncatable ones to fit `line_width_max`.
+    fn column_widths(&self, line_width_max: Option<usize>) -> Vec<usize> {
+        let mut widths = self.natural_widths();
+        let Some(line_width_max) = line_width_max else { return widths };
 
-        let gaps = 2 * widths.len().saturating_sub(1);
-        let is_cut = |column: &Column<'_>| matches!(column, Column::Cut(_));
-        let first = self.columns.iter().position(is_cut);
-        while columns_max.is_some_and(|max| widths.iter().sum::<usize>() + gaps > max) {
-            let widest = widths
-                .iter_mut()
-                .zip(&self.columns)
-                .enumerate()
-                .filter(|(_, (width, column))| is_cut(column) && **width > CUT_COLUMNS_MIN)
-                // The first truncatable column identifies the row, so it gets twice the width.
-                .max_by_key(
-                    |(index, (width, _))| {
-                        if Some(*index) == first { **width } else { 2 * **width }
-                    },
-                );
-            match widest {
-                Some((_, (width, _))) => *width -= 1,
-                None => break,
-            }
+        let gaps_width = GAP.len() * widths.len().saturating_sub(1);
+        while widths.iter().sum::<usize>() + gaps_width > line_width_max {
+            let Some(width) = self.widest_truncatable(&mut widths) else { break };
+            *width -= 1;
         }
         widths
     }
 
-    fn line(&self, cells: &[String], widths: &[usize]) -> String {
+    /// Returns the width that each column needs for its heading and its widest cell.
+    fn natural_widths(&self) -> Vec<usize> {
+        let natural_width = |(index, column): (usize, &Column<'_>)| {
+            let cells = self.rows.iter().filter_map(|row| row.get(index));
+            let widest_cell = cells.map(|cell| text::width(cell)).max().unwrap_or(0);
+            widest_cell.max(text::width(column.name()))
+        };
+        self.columns.iter().enumerate().map(natural_width).collect()
+    }
+
+    /// Returns the width to reduce next, or `None` if no column can be narrower.
+    fn widest_truncatable<'w>(&self, widths: &'w mut [usize]) -> Option<&'w mut usize> {
+        // The first truncatable column identifies the row, so it may be twice as wide as the others.
+        let first_truncatable = self.columns.iter().position(|column| column.is_truncatable());
+        let weight = |index: usize| if Some(index) == first_truncatable { 1 } else { 2 };
+
+        let mut widest = None;
+        let mut weighted_width_max = 0;
+        for (index, (column, width)) in self.columns.iter().zip(widths).enumerate() {
+            let can_shrink = column.is_truncatable() && *width > CUT_COLUMNS_MIN;
+            let weighted_width = weight(index) * *width;
+            if can_shrink && weighted_width >= weighted_width_max {
+                weighted_width_max = weighted_width;
+                widest = Some(width);
+            }
+        }
+        widest
+    }
+
+    fn render_line(&self, cells: &[String], widths: &[usize]) -> String {
         let mut line = String::new();
         for ((cell, width), column) in cells.iter().zip(widths).zip(&self.columns) {
             let cell = text::shorten(cell, *width);
-            let space = " ".repeat(width.saturating_sub(text::width(&cell)));
+            let padding = " ".repeat(width.saturating_sub(text::width(&cell)));
             match column {
-                Column::Right(_) => line.extend([&space, &*cell]),
-                Column::Left(_) | Column::Cut(_) => line.extend([&*cell, &space]),
+                Column::Right(_) => line.extend([&padding, &*cell]),
+                Column::Left(_) | Column::Cut(_) => line.extend([&*cell, &padding]),
             }
-            line.push_str("  ");
+            line.push_str(GAP);
         }
         line.truncate(line.trim_end().len());
         line

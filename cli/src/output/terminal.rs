@@ -21,14 +21,17 @@ impl Terminal {
     /// Opens stdin if it is a terminal, or else the controlling terminal. Returns `None` if there
     /// is neither, as under cron, a service manager or CI.
     pub(crate) fn open() -> Option<Self> {
-        let controlling = File::options().read(true).write(true).open("/dev/tty").ok();
+        let controlling_terminal = File::options().read(true).write(true).open("/dev/tty").ok();
         if !io::stdin().is_terminal() {
-            let terminal = controlling?;
+            let terminal = controlling_terminal?;
             let input = Box::new(terminal.try_clone().ok()?);
             return Some(Self { input, output: Box::new(terminal) });
         }
-        let output: Box<dyn Write> = match controlling.or_else(stdin_as_file) {
-            Some(terminal) if !io::stderr().is_terminal() => Box::new(terminal),
+
+        // The prompt goes to stderr, unless that is redirected, so that the user would not see it.
+        let is_stderr_redirected = !io::stderr().is_terminal();
+        let output: Box<dyn Write> = match controlling_terminal.or_else(stdin_as_file) {
+            Some(terminal) if is_stderr_redirected => Box::new(terminal),
             _ => Box::new(io::stderr()),
         };
         Some(Self { input: Box::new(io::stdin()), output })

@@ -26,20 +26,23 @@ pub(crate) fn shell_word(text: &str) -> String {
 /// Sanitises text for the terminal: collapses white space onto one line, and replaces control
 /// characters with U+FFFD.
 pub(crate) fn clean(text: &str) -> Cow<'_, str> {
-    let needs = |c: char| is_terminal_control(c) || c == '\u{2028}' || c == '\u{2029}';
-    if !text.contains(needs) && !text.contains("  ") && text.trim().len() == text.len() {
+    const LINE_SEPARATORS: [char; 2] = ['\u{2028}', '\u{2029}'];
+
+    let has_controls = text.contains(|c| is_terminal_control(c) || LINE_SEPARATORS.contains(&c));
+    let has_extra_space = text.contains("  ") || text.trim().len() != text.len();
+    if !has_controls && !has_extra_space {
         return Cow::Borrowed(text);
     }
-    let shown: String = text
+
+    let printable: String = text
         .chars()
         .map(|c| match c {
-            '\u{2028}' | '\u{2029}' => ' ',
-            c if c.is_whitespace() => ' ',
+            c if c.is_whitespace() || LINE_SEPARATORS.contains(&c) => ' ',
             c if is_terminal_control(c) => '\u{FFFD}',
             c => c,
         })
         .collect();
-    Cow::Owned(shown.split_whitespace().collect::<Vec<_>>().join(" "))
+    Cow::Owned(printable.split_whitespace().collect::<Vec<_>>().join(" "))
 }
 
 /// Returns the display width of the text, in terminal columns.
@@ -52,19 +55,19 @@ pub(crate) fn shorten(text: &str, columns: usize) -> Cow<'_, str> {
     if width(text) <= columns {
         return Cow::Borrowed(text);
     }
-    let mut room = columns.saturating_sub(1);
-    let mut short = String::new();
+    let mut columns_left = columns.saturating_sub(1);
+    let mut shortened = String::new();
     for character in text.chars() {
-        let wide = character.width().unwrap_or(0);
-        if wide > room {
+        let character_width = character.width().unwrap_or(0);
+        if character_width > columns_left {
             break;
         }
-        room -= wide;
-        short.push(character);
+        columns_left -= character_width;
+        shortened.push(character);
     }
-    short.truncate(short.trim_end().len());
-    short.push('…');
-    Cow::Owned(short)
+    shortened.truncate(shortened.trim_end().len());
+    shortened.push('…');
+    Cow::Owned(shortened)
 }
 
 /// Wraps the text to a display width. Line breaks are kept, and blank lines are dropped.
@@ -100,35 +103,42 @@ pub(crate) fn count(n: u64, one: &str, many: &str) -> String {
 
 /// Returns a limit on disk space in GiB or MiB, as the settings are documented: `10 GiB`,
 /// `2.8 GiB`.
-pub(crate) fn quota(limit: u64) -> String {
-    let units = [(1_u64 << 30, "GiB"), (1 << 20, "MiB")];
-    let Some((unit, name)) = units.into_iter().find(|(unit, _)| limit >= *unit) else {
-        return bytes(limit);
+pub(crate) fn quota(limit_bytes: u64) -> String {
+    const MIB: u64 = 1 << 20;
+    const GIB: u64 = 1 << 30;
+
+    let (unit_bytes, unit) = match limit_bytes {
+        GIB.. => (u128::from(GIB), "GiB"),
+        MIB.. => (u128::from(MIB), "MiB"),
+        _ => return bytes(limit_bytes),
     };
-    let tenths = (u128::from(limit) * 10 + u128::from(unit / 2)) / u128::from(unit);
-    match tenths % 10 {
-        0 => format!("{} {name}", tenths / 10),
-        tenth => format!("{}.{tenth} {name}", tenths / 10),
+    let rounded_tenths = (u128::from(limit_bytes) * 10 + unit_bytes / 2) / unit_bytes;
+    let whole_units = rounded_tenths / 10;
+    match rounded_tenths % 10 {
+        0 => format!("{whole_units} {unit}"),
+        decimal => format!("{whole_units}.{decimal} {unit}"),
     }
 }
 
 /// Formats a size in decimal units: `61 kB`, `2.4 MB`.
 pub(crate) fn bytes(bytes: u64) -> String {
-    let mut unit = 1;
-    let mut name = "B";
-    for next in ["kB", "MB", "GB", "TB"] {
-        if bytes / unit < 1_000 {
+    let mut unit_bytes = 1;
+    let mut unit = "B";
+    for larger_unit in ["kB", "MB", "GB", "TB"] {
+        if bytes / unit_bytes < 1_000 {
             break;
         }
-        unit *= 1_000;
-        name = next;
+        unit_bytes *= 1_000;
+        unit = larger_unit;
     }
-    let whole = bytes / unit;
-    let tenths = bytes % unit / (unit / 10).max(1);
-    if unit == 1 || whole >= 10 {
-        format!("{whole} {name}")
+
+    let whole_units = bytes / unit_bytes;
+    let needs_decimal = unit_bytes > 1 && whole_units < 10;
+    if needs_decimal {
+        let decimal = (bytes % unit_bytes) * 10 / unit_bytes;
+        format!("{whole_units}.{decimal} {unit}")
     } else {
-        format!("{whole}.{tenths} {name}")
+        format!("{whole_units} {unit}")
     }
 }
 

@@ -6,10 +6,13 @@ use std::sync::Arc;
 
 use dela_tables::limits::{FILE_BYTES_MAX, SCHEMA_BYTES_MAX};
 use dela_tables::specification::{Definition, MatchedBy, Report};
-use dela_tables::{Hint, QueryError, Sentence, Table, TableFile, check_privacy, read};
+use dela_tables::{
+    Hint, PrivacyReport, QueryError, Sentence, Table, TableFile, Unreadable, Warning,
+    check_privacy, read,
+};
 use serde_json::{Value, json};
 
-use super::table::{body, file_name, masked, require_no_findings, show_privacy};
+use super::table::{file_name, masked_path, require_no_findings, show_privacy, table_json};
 use crate::commands::put::refuse_oversized;
 use crate::error::Error;
 use crate::output::{Output, clean, count, localised};
@@ -34,41 +37,25 @@ struct CheckedTable<'t> {
 
 impl Conformance<'_> {
     pub(super) fn run(&self, output: &mut Output) -> Result<(), Error> {
-        if source::address(self.file).is_some() {
+        if source::as_web_url(self.file).is_some() {
             return Err(Error::usage("--schema checks a local file, not a URL")
                 .hint("download the file and pass its path"));
         }
-        let schema = read_at_most(self.schema, SCHEMA_BYTES_MAX)?;
-        let alias_files = self
-            .aliases
-            .iter()
-            .map(|path| read_at_most(path, SCHEMA_BYTES_MAX))
-            .collect::<Result<Vec<_>, _>>()?;
-        let aliases: Vec<&[u8]> = alias_files.iter().map(Vec::as_slice).collect();
-        let (definition, schema_warnings) = Definition::import(&schema, &aliases)
-            .map_err(|refusal| Error::from_refusal(self.schema, &refusal, self.language))?;
+        let (definition, schema_warnings) = self.read_specification()?;
 
-        let shown = if self.file == "-" { "stdin".to_owned() } else { masked(self.file) };
-        if std::path::Path::new(self.file).is_file() {
-            refuse_oversized(self.file, &shown)?;
-        }
-        let bytes = read_at_most(self.file, FILE_BYTES_MAX)?;
-        let name = file_name(self.file);
-        let tables = read(&bytes, Hint { name: Some(name), ..Hint::default() });
-        let privacy = check_privacy(&bytes, name, &tables);
-        drop(bytes);
-        let tables =
-            tables.map_err(|error| Error::from_refusal(&shown, &error.0, self.language))?;
-        let checked = tables
+        let display_name =
+            if self.file == "-" { "stdin".to_owned() } else { masked_path(self.file) };
+        let (tables, privacy) = self.read_data_file(&display_name)?;
+        let checked_tables = tables
             .iter()
-            .map(|table| self.check(&definition, table, &shown))
+            .map(|table| self.check_table(&definition, table, &display_name))
             .collect::<Result<Vec<_>, _>>()?;
+        let nonconformance = nonconformance_error(&checked_tables, &display_name);
 
-        let nonconformance = nonconformance(&checked, &shown);
         if output.is_json() {
             let report = json!({
                 "conforms": nonconformance.is_none(),
-                "tables": checked.iter().map(CheckedTable::json).collect::<Vec<_>>(),
+                "tables": checked_tables.iter().map(CheckedTable::json).collect::<Vec<_>>(),
                 "schema_warnings": schema_warnings,
                 "findings": privacy.findings,
                 "warnings": privacy.warnings,
@@ -77,26 +64,55 @@ impl Conformance<'_> {
             output.json(&report.to_string())?;
         } else {
             for warning in &schema_warnings {
-                output.warning(&format!("{}: {}", self.schema, self.text(&warning.message)));
+                output.warning(&format!("{}: {}", self.schema, self.localise(&warning.message)));
             }
-            for table in &checked {
-                self.show(table, &shown, output)?;
+            for table in &checked_tables {
+                self.show(table, &display_name, output)?;
             }
-            show_privacy(&shown, &privacy, self.language, output)?;
+            show_privacy(&display_name, &privacy, self.language, output)?;
         }
 
-        require_no_findings(&shown, &privacy)?;
+        require_no_findings(&display_name, &privacy)?;
         match nonconformance {
             Some(error) => Err(error),
             None => Ok(()),
         }
     }
 
-    fn check<'t>(
+    /// Reads the schema with its alias files, and also returns the warnings about them.
+    fn read_specification(&self) -> Result<(Definition, Vec<Warning>), Error> {
+        let schema = read_at_most(self.schema, SCHEMA_BYTES_MAX)?;
+        let alias_files = self
+            .aliases
+            .iter()
+            .map(|path| read_at_most(path, SCHEMA_BYTES_MAX))
+            .collect::<Result<Vec<_>, _>>()?;
+        let aliases: Vec<&[u8]> = alias_files.iter().map(Vec::as_slice).collect();
+        Definition::import(&schema, &aliases)
+            .map_err(|refusal| Error::from_refusal(self.schema, &refusal, self.language))
+    }
+
+    fn read_data_file(&self, display_name: &str) -> Result<(Vec<Table>, PrivacyReport), Error> {
+        if std::path::Path::new(self.file).is_file() {
+            refuse_oversized(self.file, display_name)?;
+        }
+        let bytes = read_at_most(self.file, FILE_BYTES_MAX)?;
+        let name = file_name(self.file);
+        let tables = read(&bytes, Hint { name: Some(name), ..Hint::default() });
+        let privacy = check_privacy(&bytes, name, &tables);
+        match tables {
+            Ok(tables) => Ok((tables, privacy)),
+            Err(Unreadable(refusal)) => {
+                Err(Error::from_refusal(display_name, &refusal, self.language))
+            }
+        }
+    }
+
+    fn check_table<'t>(
         &self,
         definition: &Definition,
         table: &'t Table,
-        shown: &str,
+        display_name: &str,
     ) -> Result<CheckedTable<'t>, Error> {
         // Conformance is checked on the stored format, so the table is encoded and opened in
         // memory.
@@ -109,50 +125,64 @@ impl Conformance<'_> {
                 Ok(CheckedTable { table, report: conformed.report, is_usable })
             }
             Err(QueryError::Refused(refusal)) => {
-                Err(Error::from_refusal(shown, &refusal, self.language))
+                Err(Error::from_refusal(display_name, &refusal, self.language))
             }
-            Err(error) => Err(Error::refused(format!("{shown}: {error}"))),
+            Err(error) => Err(Error::refused(format!("{display_name}: {error}"))),
         }
     }
 
-    fn show(&self, checked: &CheckedTable<'_>, name: &str, output: &mut Output) -> io::Result<()> {
+    fn show(
+        &self,
+        checked: &CheckedTable<'_>,
+        file_name: &str,
+        output: &mut Output,
+    ) -> io::Result<()> {
         let CheckedTable { table, report, is_usable } = checked;
         let mapping = &report.mapping;
-        let rows = count(report.rows, "row", "rows");
-        let matched = mapping.matched.len();
-        let all = mapping.matched.len() + mapping.absent.len();
         let is_one_of_several = !table.source().is_empty();
-        output.heading(&clean(if is_one_of_several { table.source() } else { name }))?;
-        output.line(&format!("{rows} with {matched} of the specification's {all} columns"))?;
+        output.heading(&clean(if is_one_of_several { table.source() } else { file_name }))?;
 
-        let renamed = mapping.matched.iter().filter(|matched| matched.by != MatchedBy::Name);
-        for one in renamed {
-            output.field("alias", &format!("{} is read as {}", one.column, one.term))?;
+        let rows = count(report.rows, "row", "rows");
+        let matched_count = mapping.matched.len();
+        let column_count = matched_count + mapping.absent.len();
+        output.line(&format!(
+            "{rows} with {matched_count} of the specification's {column_count} columns"
+        ))?;
+
+        for alias in mapping.matched.iter().filter(|matched| matched.by != MatchedBy::Name) {
+            output.field("alias", &format!("{} is read as {}", alias.column, alias.term))?;
         }
         output.field("not used", &mapping.unmatched.join(", "))?;
-        if !is_usable {
-            let why = if mapping.is_example { "it has examples" } else { "too few columns match" };
-            output.field("skipped", why)?;
-            return output.line("");
+        if *is_usable {
+            self.show_findings(report, output)?;
+        } else {
+            let reason =
+                if mapping.is_example { "it has examples" } else { "too few columns match" };
+            output.field("skipped", reason)?;
         }
+        output.line("")
+    }
 
-        output.field("absent", &mapping.absent.join(", "))?;
+    fn show_findings(&self, report: &Report, output: &mut Output) -> io::Result<()> {
+        output.field("absent", &report.mapping.absent.join(", "))?;
         if let Some((first, last)) = &report.period {
             output.field("period", &format!("{first} to {last}"))?;
         }
-        if let Some(summary) = &report.coordinates {
-            let placed = format!("{} of {rows} {}", summary.placed, in_system(&summary.system));
+        if let Some(coordinates) = &report.coordinates {
+            let rows = count(report.rows, "row", "rows");
+            let placed =
+                format!("{} of {rows} {}", coordinates.placed, in_system(&coordinates.system));
             output.field("on the map", placed.trim_end())?;
         }
         for warning in &report.warnings {
-            output.field("warning", &self.text(&warning.message))?;
+            output.field("warning", &self.localise(&warning.message))?;
         }
 
         for deviation in &report.deviations {
             let column = clean(&deviation.column);
-            let cells = count(deviation.cells, "row", "rows");
-            output.line(&format!("{column}: {} in {cells}", deviation.code))?;
-            output.prose(&self.text(&deviation.message))?;
+            let rows = count(deviation.cells, "row", "rows");
+            output.line(&format!("{column}: {} in {rows}", deviation.code))?;
+            output.prose(&self.localise(&deviation.message))?;
             for example in &deviation.examples {
                 let text = if example.text.is_empty() { "(empty)" } else { &example.text };
                 output.field(&format!("row {}", example.row), text)?;
@@ -162,17 +192,17 @@ impl Conformance<'_> {
         if report.deviating_rows == 0 && report.missing_required.is_empty() {
             output.done("No row deviates")?;
         }
-        output.line("")
+        Ok(())
     }
 
-    fn text(&self, sentence: &Sentence) -> String {
+    fn localise(&self, sentence: &Sentence) -> String {
         localised(sentence, self.language)
     }
 }
 
 impl CheckedTable<'_> {
     fn json(&self) -> Value {
-        let mut json = body(self.table);
+        let mut json = table_json(self.table);
         json["is_usable"] = json!(self.is_usable);
         json["conformance"] = json!(self.report);
         json
@@ -184,20 +214,22 @@ fn in_system(system: &str) -> String {
 }
 
 /// Returns why the file does not conform, if it does not.
-fn nonconformance(checked: &[CheckedTable<'_>], name: &str) -> Option<Error> {
-    let usable = || checked.iter().filter(|table| table.is_usable).map(|table| &table.report);
-    if usable().next().is_none() {
+fn nonconformance_error(tables: &[CheckedTable<'_>], name: &str) -> Option<Error> {
+    let reports: Vec<&Report> =
+        tables.iter().filter(|table| table.is_usable).map(|table| &table.report).collect();
+    if reports.is_empty() {
         let error = Error::refused(format!("{name} has no table with the specification's columns"));
         return Some(error.hint("rename the columns, or pass their names with --aliases"));
     }
 
-    let rows: u64 = usable().map(|report| report.deviating_rows).sum();
-    let message = match usable().find_map(|report| report.missing_required.first()) {
-        Some(column) => format!("{name} lacks the required column {}", clean(column)),
-        None if rows > 0 => {
-            format!("{name} has {}", count(rows, "deviating row", "deviating rows"))
-        }
-        None => return None,
+    let missing_column = reports.iter().find_map(|report| report.missing_required.first());
+    let deviating_rows: u64 = reports.iter().map(|report| report.deviating_rows).sum();
+    let message = if let Some(column) = missing_column {
+        format!("{name} lacks the required column {}", clean(column))
+    } else if deviating_rows > 0 {
+        format!("{name} has {}", count(deviating_rows, "deviating row", "deviating rows"))
+    } else {
+        return None;
     };
     Some(Error::refused(message).hint(
         "correct the file, or share it as it is: the combined table keeps and marks every row",
@@ -210,5 +242,5 @@ fn read_at_most(path: &str, bytes_max: usize) -> Result<Vec<u8>, Error> {
         "-" => source::read_past_limit(io::stdin(), bytes_max),
         _ => File::open(path).and_then(|file| source::read_past_limit(file, bytes_max)),
     };
-    read.map_err(|error| Error::cannot_read(&masked(path), &error))
+    read.map_err(|error| Error::cannot_read(&masked_path(path), &error))
 }

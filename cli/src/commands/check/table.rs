@@ -12,7 +12,7 @@ use dela_tables::{
 use serde_json::json;
 
 use crate::commands::put::refuse_oversized;
-use crate::commands::tables::kind;
+use crate::commands::tables::kind_name;
 use crate::error::Error;
 use crate::output::{self, Cut, Left, Output, clean, count, localised};
 use crate::source::Source;
@@ -57,7 +57,7 @@ impl<'a> DataFile<'a> {
         if path == "-" || has_extension(path, &RDF_EXTENSIONS) || !Path::new(path).is_file() {
             return Ok(None);
         }
-        refuse_oversized(path, &masked(path))?;
+        refuse_oversized(path, &masked_path(path))?;
         let bytes = fs::read(path).unwrap_or_default();
         Ok((!bytes.trim_ascii().is_empty()).then_some(Self { path, bytes }))
     }
@@ -67,23 +67,28 @@ impl<'a> DataFile<'a> {
         self.bytes.len() <= FILE_BYTES_MAX && dela_catalogue::inventory::is_inventory(&self.bytes)
     }
 
-    pub(super) fn is_named_table(&self) -> bool {
+    pub(super) fn has_table_extension(&self) -> bool {
         has_extension(self.path, &TABLE_EXTENSIONS)
     }
 
     /// Returns whether a file that was not readable as a catalogue is data, and not a broken
-    /// catalogue. JSON and XML count as data only with a table or a privacy finding, so that a
-    /// damaged catalogue, or an error page saved as one, still fails the check.
+    /// catalogue.
     pub(super) fn is_data(&self) -> bool {
-        let has_name = Path::new(self.path).extension().is_some();
-        if has_name && !has_extension(self.path, &["json", "xml"]) {
+        let lacks_extension = Path::new(self.path).extension().is_none();
+        let may_be_catalogue = lacks_extension || has_extension(self.path, &["json", "xml"]);
+        if !may_be_catalogue {
             return true;
         }
+
+        // Such a file is data only with a table or a privacy finding, so that a damaged catalogue,
+        // or an error page saved as one, still fails the check.
         let name = file_name(self.path);
         let tables = read(&self.bytes, Hint { name: Some(name), ..Hint::default() });
         let is_json = matches!(self.bytes.trim_ascii_start().first(), Some(b'[' | b'{'));
-        (is_json && tables.is_ok())
-            || !check_privacy(&self.bytes, name, &tables).findings.is_empty()
+        if is_json && tables.is_ok() {
+            return true;
+        }
+        !check_privacy(&self.bytes, name, &tables).findings.is_empty()
     }
 
     pub(super) fn looks_like_catalogue(&self) -> bool {
@@ -95,52 +100,54 @@ impl<'a> DataFile<'a> {
 
     /// Prints the tables of the file, and the findings and warnings of the privacy check.
     pub(super) fn check(&self, output: &mut Output) -> Result<(), Error> {
-        let shown = masked(self.path);
+        let display_name = masked_path(self.path);
         let name = file_name(self.path);
         let language = output.language();
 
-        let spinner = output.spinner(&format!("Checking {}", clean(&shown)));
-        let tables = read(&self.bytes, Hint { name: Some(name), ..Hint::default() });
-        let privacy = check_privacy(&self.bytes, name, &tables);
+        let spinner = output.spinner(&format!("Checking {}", clean(&display_name)));
+        let parsed = read(&self.bytes, Hint { name: Some(name), ..Hint::default() });
+        let privacy = check_privacy(&self.bytes, name, &parsed);
         spinner.finish_and_clear();
 
-        let refusal = tables.as_ref().err().map(|Unreadable(refusal)| refusal);
-        let tables = tables.as_deref().unwrap_or_default();
+        let (tables, why_no_table) = match parsed {
+            Ok(tables) => (tables, None),
+            Err(Unreadable(refusal)) => (Vec::new(), Some(refusal)),
+        };
+        let must_have_table = self.has_table_extension();
+
         if output.is_json() {
-            let tables: Vec<_> = tables.iter().map(body).collect();
-            let no_table = refusal.map(|refusal| &refusal.message);
-            let all = json!({
-                "tables": tables, "findings": privacy.findings, "warnings": privacy.warnings,
-                "no_table": no_table,
+            let report = json!({
+                "tables": tables.iter().map(table_json).collect::<Vec<_>>(),
+                "findings": privacy.findings,
+                "warnings": privacy.warnings,
+                "no_table": why_no_table.as_ref().map(|refusal| &refusal.message),
             });
-            output.json(&all.to_string())?;
+            output.json(&report.to_string())?;
         } else {
-            for table in tables {
-                show(&shown, table, output)?;
+            for table in &tables {
+                show_table(&display_name, table, output)?;
             }
-            if let Some(refusal) = refusal
-                && !self.is_named_table()
-            {
+            if !must_have_table && let Some(refusal) = &why_no_table {
                 let reason = localised(&refusal.message, language);
-                output.line(&format!("{shown}: no table: {reason}"))?;
+                output.line(&format!("{display_name}: no table: {reason}"))?;
             }
-            show_privacy(&shown, &privacy, language, output)?;
+            show_privacy(&display_name, &privacy, language, output)?;
         }
 
-        if let Some(refusal) = refusal
-            && self.is_named_table()
-        {
-            return Err(Error::from_refusal(&shown, refusal, language));
+        if must_have_table && let Some(refusal) = &why_no_table {
+            return Err(Error::from_refusal(&display_name, refusal, language));
         }
-        require_no_findings(&shown, &privacy)
+        require_no_findings(&display_name, &privacy)
     }
 }
 
 /// Adds the findings of the privacy check to the report on a catalogue, as warnings.
 pub(super) fn add_privacy_warnings(source: &Source, report: &mut CheckReport, language: &str) {
-    let text = |one: Sentence| if language == "sv" { one.swedish } else { one.english };
+    let localise =
+        |sentence: Sentence| if language == "sv" { sentence.swedish } else { sentence.english };
     let name = file_name(&source.name);
-    for finding in check_privacy(source.bytes(), name, &Ok(Vec::new())).findings {
+    let no_tables = Ok(Vec::new());
+    for finding in check_privacy(source.bytes(), name, &no_tables).findings {
         report.warnings += 1;
         report.findings.push(api::Finding {
             severity: Severity::Warning,
@@ -148,14 +155,14 @@ pub(super) fn add_privacy_warnings(source: &Source, report: &mut CheckReport, la
             subject: mask_identity_numbers(name),
             path: None,
             line: None,
-            message: text(finding.message),
+            message: localise(finding.message),
             why: String::new(),
-            remedy: text(finding.remedy),
+            remedy: localise(finding.remedy),
         });
     }
 }
 
-pub(super) fn masked(path: &str) -> String {
+pub(super) fn masked_path(path: &str) -> String {
     path.split_inclusive('/').map(mask_identity_numbers).collect()
 }
 
@@ -195,7 +202,7 @@ pub(super) fn require_no_findings(name: &str, privacy: &PrivacyReport) -> Result
         .hint("share the file only if this content is meant to be public"))
 }
 
-pub(super) fn body(table: &Table) -> serde_json::Value {
+pub(super) fn table_json(table: &Table) -> serde_json::Value {
     let columns = table.columns().iter().map(
         |column| json!({ "name": column.name(), "kind": column.kind(), "unit": column.unit() }),
     );
@@ -208,21 +215,21 @@ pub(super) fn body(table: &Table) -> serde_json::Value {
     })
 }
 
-fn show(name: &str, table: &Table, output: &mut Output) -> io::Result<()> {
+fn show_table(name: &str, table: &Table, output: &mut Output) -> io::Result<()> {
     let rows = count(table.rows() as u64, "row", "rows");
     let columns = table.columns();
     let columns_in_all = count(columns.len() as u64, "column", "columns");
     output.heading(&clean(table.title().unwrap_or(name)))?;
     output.line(&format!("{rows} in {columns_in_all}"))?;
-    let mut shown = output::Table::new([Cut("COLUMN"), Left("KIND"), Cut("FIRST VALUES")]);
+    let mut overview = output::Table::new([Cut("COLUMN"), Left("KIND"), Cut("FIRST VALUES")]);
     for column in columns {
-        shown.row([
+        overview.row([
             mask_identity_numbers(column.name()),
-            kind(column.kind()).to_owned(),
-            first(column, table),
+            kind_name(column.kind()).to_owned(),
+            first_values(column, table),
         ]);
     }
-    output.table(&shown)?;
+    output.table(&overview)?;
     for warning in table.warnings() {
         output.field("warning", &localised(&warning.message, output.language()))?;
     }
@@ -232,7 +239,7 @@ fn show(name: &str, table: &Table, output: &mut Output) -> io::Result<()> {
     output.line("")
 }
 
-fn first(column: &Column, table: &Table) -> String {
+fn first_values(column: &Column, table: &Table) -> String {
     let rows = 0..table.rows().min(ROWS_SHOWN);
     rows.map(|row| mask_identity_numbers(column.value(row))).collect::<Vec<_>>().join(" | ")
 }

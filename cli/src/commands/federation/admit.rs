@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use clap::Args;
 use dela_protocol::api::{Admissions, MotionProgress, NewAdmissions, NewMotion};
 
-use super::{MotionOptions, known_agencies, read, resolve_agency, resolve_among, show};
+use super::{MotionOptions, known_agencies, read_card, resolve_agency, resolve_among, show};
 use crate::args::Global;
 use crate::error::Error;
 use crate::output::{Cut, Left, Output, Table};
@@ -33,41 +33,60 @@ pub(super) struct AdmitArgs {
 
 impl AdmitArgs {
     pub(super) fn run(self, global: &Global, output: &mut Output) -> Result<(), Error> {
-        let reason = self.why.reason.clone();
-        if !self.all && self.agency.len() < 2 {
-            let card = self.card.as_deref().map(read).transpose()?;
-            let agency = self.agency.first().map(|text| resolve_agency(&global.client(), text));
-            let motion = NewMotion::Admit { agency: agency.transpose()?, card, reason };
-            return self.why.propose(&motion, global, output);
+        let admits_several = self.all || self.agency.len() > 1;
+        if admits_several {
+            self.admit_several(global, output)
+        } else {
+            self.admit_one(global, output)
         }
+    }
 
+    fn admit_one(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
+        let card = self.card.as_deref().map(read_card).transpose()?;
+        let agency = match self.agency.first() {
+            Some(name) => Some(resolve_agency(&global.client(), name)?),
+            None => None,
+        };
+        let motion = NewMotion::Admit { agency, card, reason: self.why.reason.clone() };
+        self.why.propose(&motion, global, output)
+    }
+
+    fn admit_several(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.writing_client(&self.why.token, output);
         let known = known_agencies(&client)?;
-        let mut new = NewAdmissions::default();
-        let named = self.agency.iter().map(|text| resolve_among(known.clone(), text));
-        new.agencies = named.collect::<Result<_, _>>()?;
-        new.all = self.all;
-        new.reason = reason;
+        let mut request = NewAdmissions::default();
+        for name in &self.agency {
+            request.agencies.push(resolve_among(known.clone(), name)?);
+        }
+        request.all = self.all;
+        request.reason.clone_from(&self.why.reason);
 
         if self.why.confirm.can_ask() {
-            let preview = client.admit(&new, true)?;
+            let dry_run = true;
+            let preview = client.admit(&request, dry_run)?;
             let motions = &preview.value.motions;
             if motions.is_empty() {
                 return output.json_or(&preview, show_admissions);
             }
-            let lines: Vec<String> =
-                motions.iter().map(|motion| show::proposal(motion, output)).collect();
-            for warning in &preview.value.warnings {
-                output.warning(warning);
-            }
-            self.why.confirm.ask(&lines, None, output)?;
-            // An agency that applies during the prompt was not confirmed.
-            new.agencies =
-                motions.iter().filter_map(|motion| Some(motion.agency?.to_string())).collect();
-            new.all = false;
+            self.confirm_admissions(&preview.value, output)?;
+
+            // Only the confirmed agencies are admitted, and not one that applies during the prompt.
+            let confirmed = motions.iter().filter_map(|motion| motion.agency);
+            request.agencies = confirmed.map(|agency| agency.to_string()).collect();
+            request.all = false;
         }
 
-        output.json_or(&client.admit(&new, false)?, show_admissions)
+        let dry_run = false;
+        output.json_or(&client.admit(&request, dry_run)?, show_admissions)
+    }
+
+    fn confirm_admissions(&self, preview: &Admissions, output: &mut Output) -> Result<(), Error> {
+        let proposals: Vec<String> =
+            preview.motions.iter().map(|motion| show::describe_proposal(motion, output)).collect();
+        for warning in &preview.warnings {
+            output.warning(warning);
+        }
+        self.why.confirm.ask(&proposals, output)
     }
 }
 
@@ -86,7 +105,7 @@ fn show_admissions(result: &Admissions, output: &mut Output) -> Result<(), Error
 
     let mut table = Table::new([Left("MOTION"), Cut("NAME"), Cut("WAITING FOR")]);
     for motion in &result.motions {
-        table.row([motion.id.short(), motion.name.clone(), show::awaited(motion)]);
+        table.row([motion.id.short(), motion.name.clone(), show::awaited_seats(motion)]);
     }
     output.table(&table)?;
 

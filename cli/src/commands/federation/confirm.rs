@@ -5,7 +5,7 @@
 //! `--yes`, there is no prompt.
 
 use clap::Args;
-use dela_protocol::api::{MotionProgress, NewMotion, NewVote, Voted, is_typed};
+use dela_protocol::api::{MotionProgress, MotionView, NewMotion, NewVote, Voted, is_typed};
 
 use super::show;
 use crate::client::{Answer, Client};
@@ -30,7 +30,7 @@ impl ConfirmArgs {
         if self.terminal().is_none() {
             return Ok(());
         }
-        self.before(&client.foresee_motion(motion)?, output)
+        self.confirm_preview(&client.foresee_motion(motion)?, output)
     }
 
     /// Previews a vote in favour and prompts for confirmation. A vote against needs none.
@@ -43,61 +43,62 @@ impl ConfirmArgs {
         if !vote.is_for || self.terminal().is_none() {
             return Ok(());
         }
-        self.before(&client.foresee_vote(vote)?, output)
+        self.confirm_preview(&client.foresee_vote(vote)?, output)
     }
 
     /// Shows the consequences that a dry run of a vote or motion returned, and asks for
     /// confirmation.
-    fn before(&self, answer: &Answer<Voted>, output: &mut Output) -> Result<(), Error> {
-        let foreseen = &answer.value;
+    fn confirm_preview(&self, preview: &Answer<Voted>, output: &mut Output) -> Result<(), Error> {
         // A vote without a motion is a founder's signature of the first charter.
-        let Some(motion) = &foreseen.motion else {
-            let consequence = "sign the first charter; the signature cannot be withdrawn";
-            return self.ask(&[consequence], None, output);
+        let Some(motion) = &preview.value.motion else {
+            return self
+                .ask(&["sign the first charter; the signature cannot be withdrawn"], output);
         };
+        let effects = preview.value.foresight.as_ref();
 
-        let foresight = foreseen.foresight.as_ref();
-        let datasets = foresight.and_then(|known| known.datasets).map(|datasets| {
-            format!("datasets of {} at this node: {}", clean(&motion.name), number(datasets))
-        });
-        let decided = if let Some(progress) = output.unknown(motion, "progress") {
-            format!("the motion would be {progress}")
-        } else if motion.progress == MotionProgress::Passed {
-            "the motion passes immediately: no other votes are needed".to_owned()
-        } else {
-            format!("the motion needs more votes; not yet voted: {}", show::awaited(motion))
-        };
-
-        let mut consequences = vec![show::proposal(motion, output)];
-        consequences.extend(datasets);
-        for ended in &motion.ends {
-            consequences
-                .push(format!("it would cancel this decision: {}", show::ended(ended, output)));
+        let mut consequences = vec![show::describe_proposal(motion, output)];
+        if let Some(datasets) = effects.and_then(|effects| effects.datasets) {
+            let agency = clean(&motion.name);
+            consequences.push(format!("datasets of {agency} at this node: {}", number(datasets)));
         }
-        consequences.extend(super::warnings(answer));
-        consequences.push(decided);
-        self.ask(&consequences, foresight.and_then(|known| known.loses.as_deref()), output)
+        for decision in &motion.ends {
+            let decision = show::describe_ended_decision(decision, output);
+            consequences.push(format!("it would cancel this decision: {decision}"));
+        }
+        consequences.extend(super::motion_warnings(preview));
+        consequences.push(describe_expected_outcome(motion, output));
+
+        match effects.and_then(|effects| effects.loses.as_deref()) {
+            Some(losing_agency) => self.ask_to_type_name(&consequences, losing_agency, output),
+            None => self.ask(&consequences, output),
+        }
     }
 
-    /// Shows the consequences and prompts for a yes. For an irreversible action, pass
-    /// `name_to_type`: the user must then type that agency name instead.
+    /// Shows the consequences and prompts for a yes.
     pub(in crate::commands) fn ask(
         &self,
         consequences: &[impl AsRef<str>],
-        name_to_type: Option<&str>,
         output: &mut Output,
     ) -> Result<(), Error> {
         let Some(terminal) = self.terminal() else { return Ok(()) };
         output.finish()?;
-        let is_sure = match name_to_type {
-            None => is_yes(&terminal.ask(consequences, "continue? [y/N]")?),
-            Some(name) => {
-                let name = clean(name);
-                let question = format!("this cannot be undone; type {name} to continue:");
-                is_typed(&name, &terminal.ask(consequences, &question)?)
-            }
-        };
-        if is_sure { Ok(()) } else { Err(Error::refused("cancelled; nothing was changed")) }
+        let reply = terminal.ask(consequences, "continue? [y/N]")?;
+        cancel_unless(is_yes(&reply))
+    }
+
+    /// Like [`Self::ask`], for an irreversible action: the user must type an agency's name.
+    pub(in crate::commands) fn ask_to_type_name(
+        &self,
+        consequences: &[impl AsRef<str>],
+        agency_name: &str,
+        output: &mut Output,
+    ) -> Result<(), Error> {
+        let Some(terminal) = self.terminal() else { return Ok(()) };
+        output.finish()?;
+        let name = clean(agency_name);
+        let reply = terminal
+            .ask(consequences, &format!("this cannot be undone; type {name} to continue:"))?;
+        cancel_unless(is_typed(&name, &reply))
     }
 
     /// Prompts for a yes at a terminal. If there is no prompt, prints the consequences as warnings.
@@ -107,7 +108,7 @@ impl ConfirmArgs {
         output: &mut Output,
     ) -> Result<(), Error> {
         if self.terminal().is_some() {
-            return self.ask(consequences, None, output);
+            return self.ask(consequences, output);
         }
         for line in consequences {
             output.warning(line.as_ref());
@@ -141,6 +142,20 @@ impl ConfirmArgs {
     fn terminal(&self) -> Option<Terminal> {
         if self.yes { None } else { Terminal::open() }
     }
+}
+
+fn describe_expected_outcome(motion: &MotionView, output: &Output) -> String {
+    if let Some(progress) = output.unknown_variant(motion, "progress") {
+        format!("the motion would be {progress}")
+    } else if motion.progress == MotionProgress::Passed {
+        "the motion passes immediately: no other votes are needed".to_owned()
+    } else {
+        format!("the motion needs more votes; not yet voted: {}", show::awaited_seats(motion))
+    }
+}
+
+fn cancel_unless(is_confirmed: bool) -> Result<(), Error> {
+    if is_confirmed { Ok(()) } else { Err(Error::refused("cancelled; nothing was changed")) }
 }
 
 fn is_yes(answer: &str) -> bool {

@@ -34,18 +34,20 @@ impl DomainArgs {
             return Ok(output.json(&answer.json)?);
         }
         let check = answer.value;
-        let web = output.unknown(&check.web, "outcome");
-        let dns = output.unknown(&check.dns, "outcome");
+
+        // An outcome that this version does not know may be a confirmation, so it rules out a denial.
+        let unknown_web = output.unknown_variant(&check.web, "outcome");
+        let unknown_dns = output.unknown_variant(&check.dns, "outcome");
         if check.holds() {
             output.done(&format!("{} confirms that it belongs to the agency", check.domain))?;
-        } else if web.is_none() && dns.is_none() {
+        } else if unknown_web.is_none() && unknown_dns.is_none() {
             output.line(&format!(
                 "{} does not confirm that it belongs to the agency",
                 check.domain
             ))?;
         }
-        output.field("web", web.as_deref().unwrap_or(outcome_text(&check.web)))?;
-        output.field("dns", dns.as_deref().unwrap_or(outcome_text(&check.dns)))?;
+        output.field("web", unknown_web.as_deref().unwrap_or(outcome_text(&check.web)))?;
+        output.field("dns", unknown_dns.as_deref().unwrap_or(outcome_text(&check.dns)))?;
         Ok(output.field("checked", &check.at.to_string())?)
     }
 }

@@ -1,6 +1,6 @@
 //! `dela federation expect`: the agencies that this node's seat votes for automatically.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Args;
 use dela_protocol::api::{ExpectedMember, ExpectedMembers};
@@ -41,14 +41,10 @@ impl ExpectArgs {
         let client = global.writing_client(&self.token, output);
         let answer = match &self.file {
             Some(path) => {
-                let bytes = std::fs::read(path).map_err(|error| error.to_string());
-                let list = bytes.and_then(|bytes| parse(&bytes)).map_err(|error| {
-                    Error::usage(format!("{}: {error}", path.display()))
-                        .hint("give one table with the header: domain,name,organisation number")
-                })?;
+                let list = read_list(path)?;
                 let count = list.members.len();
                 let consequence = format!("the node will vote for {count} agencies without asking");
-                self.confirm.ask(&[consequence], None, output)?;
+                self.confirm.ask(&[consequence], output)?;
                 client.set_expected_members(&list)?
             }
             None if self.clear => client.set_expected_members(&ExpectedMembers::default())?,
@@ -58,27 +54,56 @@ impl ExpectArgs {
     }
 }
 
+fn read_list(path: &Path) -> Result<ExpectedMembers, Error> {
+    let bytes = std::fs::read(path).map_err(|error| error.to_string());
+    bytes.and_then(|bytes| parse(&bytes)).map_err(|error| {
+        Error::usage(format!("{}: {error}", path.display()))
+            .hint("give one table with the header: domain,name,organisation number")
+    })
+}
+
 fn parse(bytes: &[u8]) -> Result<ExpectedMembers, String> {
     let tables = dela_tables::read_cells(bytes).map_err(|error| error.to_string())?;
     let [table] = tables.as_slice() else { return Err(format!("it has {} sheets", tables.len())) };
-
-    let letters = |cell: &str| cell.to_lowercase().replace(|c: char| !c.is_alphabetic(), "");
-    let header = (0..table.rows()).find_map(|row| {
-        let find =
-            |names: &[&str]| table.row(row).position(|cell| names.contains(&&*letters(cell)));
-        let [domain, name, number] = HEADINGS.map(find);
-        Some((row, [domain?, name?, number?]))
-    });
-    let (header, columns) = header.ok_or("no row has all three headings")?;
+    let header = (0..table.rows())
+        .find_map(|row| Header::in_row(table, row))
+        .ok_or("no row has all three headings")?;
 
     let mut list = ExpectedMembers::default();
-    for row in header + 1..table.rows() {
-        let mut entry = ExpectedMember::default();
-        [entry.domain, entry.name, entry.organisation_number] =
-            columns.map(|column| table.row(row).nth(column).unwrap_or_default().trim().to_owned());
-        list.members.push(entry);
+    for row in header.row + 1..table.rows() {
+        let cell = |column| table.row(row).nth(column).unwrap_or_default().trim().to_owned();
+        let mut member = ExpectedMember::default();
+        member.domain = cell(header.domain_column);
+        member.name = cell(header.name_column);
+        member.organisation_number = cell(header.number_column);
+        list.members.push(member);
     }
     Ok(list)
+}
+
+/// The positions of the headings in a list of expected members.
+struct Header {
+    row: usize,
+    domain_column: usize,
+    name_column: usize,
+    number_column: usize,
+}
+
+impl Header {
+    /// Returns `None` unless the row has all three headings.
+    fn in_row(table: &dela_tables::Table, row: usize) -> Option<Self> {
+        let letters_of = |cell: &str| cell.to_lowercase().replace(|c: char| !c.is_alphabetic(), "");
+        let find_column = |headings: &[&str]| {
+            table.row(row).position(|cell| headings.contains(&letters_of(cell).as_str()))
+        };
+        let [domain_headings, name_headings, number_headings] = HEADINGS;
+        Some(Self {
+            row,
+            domain_column: find_column(domain_headings)?,
+            name_column: find_column(name_headings)?,
+            number_column: find_column(number_headings)?,
+        })
+    }
 }
 
 fn show(list: &ExpectedMembers, output: &mut Output) -> Result<(), Error> {
@@ -87,9 +112,9 @@ fn show(list: &ExpectedMembers, output: &mut Output) -> Result<(), Error> {
         return Ok(());
     }
     let mut table = Table::new([Cut("NAME"), Left("ORG NUMBER"), Cut("DOMAIN"), Left("VOTED FOR")]);
-    for one in list.members.iter().cloned() {
-        let used = one.used_for.map_or_default(|agency| agency.short());
-        table.row([one.name, one.organisation_number, one.domain, used]);
+    for member in list.members.iter().cloned() {
+        let voted_for = member.used_for.map_or_default(|agency| agency.short());
+        table.row([member.name, member.organisation_number, member.domain, voted_for]);
     }
     Ok(output.table(&table)?)
 }

@@ -7,13 +7,13 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use clap::Args;
-use dela_protocol::api::{Moving, NewFederation};
+use dela_protocol::api::{CouncilReport, Moving, NewFederation};
 use dela_protocol::time::Timestamp;
 use qrcode::QrCode;
 use qrcode::render::unicode::Dense1x2;
 
 use super::confirm::ConfirmArgs;
-use super::read;
+use super::read_card;
 use crate::args::{Global, TokenArgs};
 use crate::client::{Answer, Client};
 use crate::error::Error;
@@ -139,15 +139,16 @@ impl JoinArgs {
                  `dela federation resign` before you move",
             );
         }
-        self.confirm.ask(&[MOVE_CONSEQUENCE], None, output)?;
+        self.confirm.ask(&[MOVE_CONSEQUENCE], output)?;
         // The move restarts the node, which is detected by a new start time.
-        let before = started_at(&global.client());
+        let previous_start = started_at(&global.client());
         let moving = global.writing_client(&self.token, output).join(&invitation)?;
-        await_restart(&moving, before, global, output)?;
+        await_restart(&moving, previous_start, global, output)?;
 
         // An invitation from an e-mail may have line breaks and quotation markers.
         let unwrapped = invitation.replace(|c: char| c.is_whitespace() || c == '>', "");
-        if !unwrapped.contains("peer") {
+        let lists_node = unwrapped.contains("peer");
+        if !lists_node {
             output.suggest(
                 "the invitation lists no node: unless this node already knows one in that \
                  federation, it needs a complete invitation to find peers",
@@ -161,13 +162,13 @@ impl FoundArgs {
     pub(super) fn run(self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let Self { name, purpose, cards, members_only, admit, revoke, amend, confirm, token } =
             self;
-        let cards = cards.iter().map(|path| read(path)).collect::<Result<Vec<_>, _>>()?;
+        let cards = cards.iter().map(|path| read_card(path)).collect::<Result<Vec<_>, _>>()?;
         let new = NewFederation { name, purpose, cards, admit, revoke, amend, members_only };
-        confirm.ask(&[MOVE_CONSEQUENCE], None, output)?;
+        confirm.ask(&[MOVE_CONSEQUENCE], output)?;
         // The move restarts the node, which is detected by a new start time.
-        let before = started_at(&global.client());
+        let previous_start = started_at(&global.client());
         let moving = global.writing_client(&token, output).found(&new)?;
-        await_restart(&moving, before, global, output)?;
+        await_restart(&moving, previous_start, global, output)?;
         if !new.cards.is_empty() {
             output.suggest(
                 "the other founders join with the invitation from `dela federation invite`, and \
@@ -195,21 +196,20 @@ fn started_at(client: &Client) -> Option<Timestamp> {
 }
 
 /// Waits until the node has restarted in the new federation, and prints its membership status
-/// there. `before` is its start time before the move.
+/// there.
 fn await_restart(
     moving: &Answer<Moving>,
-    before: Option<Timestamp>,
+    previous_start: Option<Timestamp>,
     global: &Global,
     output: &mut Output,
 ) -> Result<(), Error> {
-    let begun = Instant::now();
+    let waiting_since = Instant::now();
     let client = global.client();
-    let has_restarted = || {
-        started_at(&client).is_some_and(|now| Some(now) != before)
-            && client.invitation().is_ok_and(|at| at.value.federation == moving.value.to)
-    };
-    while !has_restarted() {
-        if begun.elapsed() > RESTART_TIMEOUT {
+    let has_restarted = || started_at(&client).is_some_and(|start| Some(start) != previous_start);
+    let is_in_new_federation =
+        || client.invitation().is_ok_and(|answer| answer.value.federation == moving.value.to);
+    while !(has_restarted() && is_in_new_federation()) {
+        if waiting_since.elapsed() > RESTART_TIMEOUT {
             let message =
                 format!("the node did not restart within {} s", RESTART_TIMEOUT.as_secs());
             return Err(Error::refused(message).hint("check the node's log for the cause"));
@@ -220,17 +220,20 @@ fn await_restart(
     if output.is_json() {
         return Ok(output.json(&moving.json)?);
     }
+    show_membership(&client.council()?.value, output)
+}
 
-    let report = client.council()?.value;
+fn show_membership(report: &CouncilReport, output: &mut Output) -> Result<(), Error> {
     output.done(&format!("the node now belongs to {}", report.federation.name))?;
-    if report.charter.is_none() && !report.is_open {
+    let has_council = !report.is_open;
+    if has_council && report.charter.is_none() {
         output.suggest(
             "the node applies automatically, and `dela federation` shows its status; if you are a \
              founder, sign with `dela federation vote charter`",
         );
     } else if report.own.is_member {
         output.suggest("`dela federation invite` invites others");
-    } else if !report.is_open && !report.own.has_seat {
+    } else if has_council && !report.own.has_seat {
         output.suggest(
             "the node applies automatically; `dela federation` shows whether it has been admitted",
         );

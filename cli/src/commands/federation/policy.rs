@@ -58,7 +58,7 @@ pub(super) struct AllowArgs {
 impl BlockArgs {
     pub(super) fn run(self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.writing_client(&self.token, output);
-        let agency = named(&client, &self.agency)?;
+        let agency = resolve_known_agency(&client, &self.agency)?;
         let mut policy = client.policy()?.value;
         if !policy.blocked.contains(&agency) {
             policy.blocked.push(agency);
@@ -71,22 +71,23 @@ impl UnblockArgs {
     pub(super) fn run(self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.writing_client(&self.token, output);
         let mut policy = client.policy()?.value;
-        let wanted = self.agency.trim().to_lowercase();
-        let is_id = wanted.bytes().all(|byte| byte.is_ascii_hexdigit());
-        let members = if is_id { Vec::new() } else { matching_agencies(&client, &self.agency)? };
-        let is_meant = |id: &AgencyId| {
-            (!wanted.is_empty() && id.to_string().starts_with(&wanted))
-                || members.iter().any(|(member, _)| member == id)
+
+        // The argument is the id prefix of any agency, or the name of a member.
+        let id_prefix = self.agency.trim().to_lowercase();
+        let is_hexadecimal = id_prefix.bytes().all(|byte| byte.is_ascii_hexdigit());
+        let named_members =
+            if is_hexadecimal { Vec::new() } else { matching_agencies(&client, &self.agency)? };
+        let matches_argument = |id: &AgencyId| {
+            let has_prefix = !id_prefix.is_empty() && id.to_string().starts_with(&id_prefix);
+            has_prefix || named_members.iter().any(|(member, _)| member == id)
         };
-        match policy.blocked.iter().filter(|id| is_meant(id)).count() {
-            1 => policy.blocked.retain(|id| !is_meant(id)),
-            count => {
-                let message = format!("{count} blocked agencies match {}", self.agency);
-                return Err(
-                    Error::refused(message).hint("`dela federation policy` lists their ids")
-                );
-            }
+
+        let match_count = policy.blocked.iter().filter(|id| matches_argument(id)).count();
+        if match_count != 1 {
+            let message = format!("{match_count} blocked agencies match {}", self.agency);
+            return Err(Error::refused(message).hint("`dela federation policy` lists their ids"));
         }
+        policy.blocked.retain(|id| !matches_argument(id));
         output.json_or(&client.set_policy(&policy)?, show)
     }
 }
@@ -94,7 +95,7 @@ impl UnblockArgs {
 impl AllowArgs {
     pub(super) fn run(self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.writing_client(&self.token, output);
-        let ids = self.agencies.iter().map(|name| named(&client, name));
+        let ids = self.agencies.iter().map(|name| resolve_known_agency(&client, name));
         let ids = ids.collect::<Result<Vec<_>, _>>()?;
         let allowed = (!self.all).then_some(ids);
         let policy = NodePolicy { allowed, ..client.policy()?.value };
@@ -104,16 +105,16 @@ impl AllowArgs {
 
 /// Resolves a full agency id, or the name or id prefix of an agency that the council or this node
 /// knows.
-fn named(client: &Client, name: &str) -> Result<AgencyId, Error> {
+fn resolve_known_agency(client: &Client, name: &str) -> Result<AgencyId, Error> {
     if let Ok(id) = name.trim().parse() {
         return Ok(id);
     }
     // The council's list comes first: two agencies may share a name, and the name must be reported
     // as ambiguous even if only one of them has records on this node.
     match matching_agencies(client, name)?.as_slice() {
-        [] => lookup::agency_to_change(client, name),
+        [] => lookup::resolve_agency_to_change(client, name),
         [(id, _)] => Ok(*id),
-        several => Err(lookup::ambiguous_agency(name, several)),
+        several => Err(lookup::ambiguous_agency_error(name, several)),
     }
 }
 

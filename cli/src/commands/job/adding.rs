@@ -5,7 +5,7 @@ use dela_protocol::api::NewJob;
 
 use super::Settings;
 use crate::args::TokenArgs;
-use crate::client::{Client, TableNotices, present};
+use crate::client::{Client, TableNotices, build_query};
 use crate::commands::federation::confirm::ConfirmArgs;
 use crate::commands::redact::{self, RuleArgs};
 use crate::commands::tables;
@@ -78,18 +78,23 @@ pub(super) struct Adding {
 
 impl AddArgs {
     pub(super) fn run(self, client: &Client, output: &mut Output) -> Result<(), Error> {
-        let mut new = NewJob::default();
-        new.dataset = self.dataset.resolve_own(client)?;
-        new.file = self.file.unwrap_or_else(|| NewJob::EVERY_FILE.to_owned());
-        new.from = self.from;
-        self.adding.apply_settings(&mut new);
+        let mut job = NewJob::default();
+        job.dataset = self.dataset.resolve_own(client)?;
+        job.file = self.file.unwrap_or_else(|| NewJob::EVERY_FILE.to_owned());
+        job.from = self.from;
+        self.adding.apply_settings(&mut job);
 
         let rules = self.rules.parameter()?;
-        if self.adding.confirm(client, &new, &present(&[("redact", rules.as_deref())]), output)? {
-            self.rules.set_for_job(client, &new, output)?;
-            self.adding.add(client, &new, None, output)?;
+        let preview_query = build_query(&[("redact", rules.as_deref())]);
+        let should_add = self.adding.preview_and_confirm(client, &job, &preview_query, output)?;
+        if !should_add {
+            return Ok(());
         }
-        Ok(())
+
+        // The rules come first, because a job runs as soon as it is added.
+        self.rules.set_for_job(client, &job, output)?;
+        let copy_rules_of = None;
+        self.adding.add(client, &job, copy_rules_of, output)
     }
 }
 
@@ -101,7 +106,7 @@ impl CopyArgs {
         new.from = self.from.unwrap_or(new.from);
         self.adding.apply_settings(&mut new);
 
-        if self.adding.confirm(client, &new, &[("rules_of", &self.id)], output)? {
+        if self.adding.preview_and_confirm(client, &new, &[("rules_of", &self.id)], output)? {
             self.adding.add(client, &new, Some(&self.id), output)?;
         }
         Ok(())
@@ -117,7 +122,7 @@ impl Adding {
     }
 
     /// Shows the job's file in a dry run or at a terminal. Returns whether to add the job.
-    fn confirm(
+    fn preview_and_confirm(
         &self,
         client: &Client,
         job: &NewJob,
@@ -128,20 +133,23 @@ impl Adding {
             dry_run(client, job, query, output)?;
             return Ok(false);
         }
-        if !self.confirm.can_ask() || output.is_json() {
+        let is_interactive = self.confirm.can_ask() && !output.is_json();
+        if !is_interactive {
             return Ok(true);
         }
 
-        // A source that is empty or down now may still be the right one for tonight.
-        let consequence = match preview(client, job, query, output) {
-            Ok(true) => "the job publishes this file at once, and then on its schedule".to_owned(),
-            Ok(false) => "the job's first file will be held for review".to_owned(),
+        let consequence = match show_preview(client, job, query, output) {
+            Ok(would_publish) if would_publish => {
+                "the job publishes this file at once, and then on its schedule".to_owned()
+            }
+            Ok(_) => "the job's first file will be held for review".to_owned(),
+            // A source that is empty or down now may still be the right one for tonight.
             Err(error) => {
                 let reason = error.message();
                 format!("the file cannot be shown, and would be published unseen: {reason}")
             }
         };
-        self.confirm.ask(&[consequence], None, output)?;
+        self.confirm.ask(&[consequence], output)?;
         Ok(true)
     }
 
@@ -152,7 +160,7 @@ impl Adding {
         rules_of: Option<&str>,
         output: &mut Output,
     ) -> Result<(), Error> {
-        let query = present(&[
+        let query = build_query(&[
             ("part_of", self.part_of.as_deref()),
             ("periods", self.periods.as_deref()),
             ("snapshots", self.snapshots.then_some("true")),
@@ -178,13 +186,14 @@ pub(super) fn dry_run(
     query: &[(&str, &str)],
     output: &mut Output,
 ) -> Result<(), Error> {
-    let verdict = if preview(client, job, query, output)? { "publish" } else { "hold" };
+    let would_publish = show_preview(client, job, query, output)?;
+    let verdict = if would_publish { "publish" } else { "hold" };
     output.say(&format!("nothing was changed; a run would {verdict} this file"));
     Ok(())
 }
 
 /// Prints the file that a job would fetch. Returns whether it would be published without a review.
-fn preview(
+fn show_preview(
     client: &Client,
     job: &NewJob,
     query: &[(&str, &str)],
@@ -203,13 +212,13 @@ fn preview(
     let notices: TableNotices = answer.extension();
     let file = &answer.value.file;
     output.line(&format!("Public preview of {}:", clean(&file.name)))?;
-    tables::outlines(&file.edition, file.no_table.as_deref(), output)?;
-    redact::show(&notices.redaction, output)?;
-    tables::first_rows(&file.edition, output)?;
+    tables::print_outlines_or_reason(&file.edition, file.no_table.as_deref(), output)?;
+    redact::show_rules(&notices.redaction, output)?;
+    tables::print_first_rows(&file.edition, output)?;
     if let Some(ending) = &answer.value.ending {
         output.line(&clean(ending))?;
     }
-    tables::warn(&file.warnings, output);
+    tables::print_warnings(&file.warnings, output);
     if job.is_every_file() {
         output.warning(
             "this is only the folder's newest file; the job also publishes the others, unless \

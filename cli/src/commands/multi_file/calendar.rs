@@ -11,27 +11,35 @@ const EXPLAINED_MAX: usize = 12;
 
 /// Prints one line for each year, or each month of a daily table, and then the periods with a fault.
 pub(super) fn show(label: &str, calendar: &TableCalendar, output: &mut Output) -> io::Result<()> {
-    let kind = if calendar.snapshots { "snapshots, not added up" } else { "added up" };
-    output.field(label, &clean(&format!("one file for each {}, {kind}", calendar.length)))?;
+    let summing = if calendar.snapshots { "snapshots, not added up" } else { "added up" };
+    output.field(label, &clean(&format!("one file for each {}, {summing}", calendar.length)))?;
+    show_periods(calendar, output)?;
+    explain_faulty_periods(calendar, output)?;
+    output.field("no period", &clean(&calendar.undated.join(", ")))
+}
 
-    // The periods on one line share this prefix of their labels.
-    let line_of = |period: &TablePeriod| {
-        let length = match calendar.length.as_str() {
-            "day" => "2025-03".len(),
-            "year" => 0,
-            _ => "2025".len(),
-        };
-        period.period.chars().take(length).collect::<String>()
+fn show_periods(calendar: &TableCalendar, output: &mut Output) -> io::Result<()> {
+    // Periods with the same prefix share a line: days by month, all years together, and others by year.
+    let prefix_length = match calendar.length.as_str() {
+        "day" => "2025-03".len(),
+        "year" => 0,
+        _ => "2025".len(),
     };
-    for line in calendar.periods.chunk_by(|one, next| line_of(one) == line_of(next)) {
-        let start = line_of(&line[0]);
-        let marked = line.iter().map(|period| mark(period, &start));
-        let label = if start.is_empty() { "years" } else { &start };
-        output.field(&clean(label), &clean(&marked.collect::<Vec<_>>().join(" ")))?;
-    }
+    let prefix_of =
+        |period: &TablePeriod| period.period.chars().take(prefix_length).collect::<String>();
 
-    let faulty = calendar.periods.iter().rev().filter(|period| period.state != "whole");
-    for period in faulty.take(EXPLAINED_MAX) {
+    for periods in calendar.periods.chunk_by(|period, next| prefix_of(period) == prefix_of(next)) {
+        let prefix = prefix_of(&periods[0]);
+        let marks: Vec<String> = periods.iter().map(|period| mark(period, &prefix)).collect();
+        let label = if prefix.is_empty() { "years" } else { &prefix };
+        output.field(&clean(label), &clean(&marks.join(" ")))?;
+    }
+    Ok(())
+}
+
+fn explain_faulty_periods(calendar: &TableCalendar, output: &mut Output) -> io::Result<()> {
+    let latest_first = calendar.periods.iter().rev();
+    for period in latest_first.filter(|period| period.state != "whole").take(EXPLAINED_MAX) {
         let mut text = period.period.clone();
         if !period.days.is_empty() {
             text = format!("{text}, only {}", period.days.join(" and "));
@@ -41,7 +49,7 @@ pub(super) fn show(label: &str, calendar: &TableCalendar, output: &mut Output) -
         }
         output.field(&clean(&period.state), &clean(&text))?;
     }
-    output.field("no period", &clean(&calendar.undated.join(", ")))
+    Ok(())
 }
 
 /// Writes a period without the start of its line: `03` if it is whole, and otherwise `[03 partial]`.

@@ -23,33 +23,44 @@ pub(crate) struct DistributionArgument {
     pub(crate) warning: Option<String>,
 }
 
+impl DistributionArgument {
+    fn from_url(url: &str) -> Result<Self, String> {
+        let distribution =
+            NewDistribution { access_url: parse_url(url)?, ..NewDistribution::default() };
+        Ok(Self { distribution, warning: None })
+    }
+}
+
 /// Parses the argument of `--distribution`.
 pub(crate) fn parse_distribution(argument: &str) -> Result<DistributionArgument, String> {
-    let (url, format, warning) = match argument.rsplit_once(',') {
-        None => (argument, None, None),
-        // A trailing comma marks all earlier commas as part of the URL.
-        Some((url, end)) if end.trim().is_empty() => (url, None, None),
-        Some((url, end)) if is_format(url, end) => {
-            let name = end.trim();
-            let is_clear = end.starts_with(' ')
-                || (is_known(name) && (!has_query(url) || name.contains(char::is_uppercase)))
-                || name.contains('/');
-            let warning = format!(
-                "\"{name}\" was read as the format; if it is part of the URL, add a comma after it"
-            );
-            (url, Some(name.to_owned()), (!is_clear).then_some(warning))
-        }
-        Some((_, end)) => {
-            let warning = format!(
-                "\"{end}\" was read as part of the URL; if it is the format, add a space after the \
-                 comma"
-            );
-            (argument, None, is_name(end).then_some(warning))
-        }
+    let Some((before_comma, after_comma)) = argument.rsplit_once(',') else {
+        return DistributionArgument::from_url(argument);
     };
-    let distribution =
-        NewDistribution { access_url: parse_url(url)?, format, ..NewDistribution::default() };
-    Ok(DistributionArgument { distribution, warning })
+    let name = after_comma.trim();
+    // A trailing comma marks all earlier commas as part of the URL.
+    if name.is_empty() {
+        return DistributionArgument::from_url(before_comma);
+    }
+
+    if is_format(before_comma, after_comma) {
+        let mut parsed = DistributionArgument::from_url(before_comma)?;
+        parsed.distribution.format = Some(name.to_owned());
+        if !is_certainly_format(before_comma, after_comma) {
+            parsed.warning = Some(format!(
+                "\"{name}\" was read as the format; if it is part of the URL, add a comma after it"
+            ));
+        }
+        return Ok(parsed);
+    }
+
+    let mut parsed = DistributionArgument::from_url(argument)?;
+    if could_name_format(after_comma) {
+        parsed.warning = Some(format!(
+            "\"{after_comma}\" was read as part of the URL; if it is the format, add a space after the \
+             comma"
+        ));
+    }
+    Ok(parsed)
 }
 
 /// Parses the argument of `--download`.
@@ -68,17 +79,33 @@ pub(crate) fn parse_url(text: &str) -> Result<String, String> {
     })
 }
 
-/// Returns whether `end`, which follows the last comma, is the format of `url`.
-fn is_format(url: &str, end: &str) -> bool {
-    let name = end.trim();
-    if end.starts_with(' ') {
-        return is_known(name) || name.split(' ').all(is_name);
+/// Returns whether the text after the last comma is the format of `url`.
+fn is_format(url: &str, after_comma: &str) -> bool {
+    let name = after_comma.trim();
+    // A URL has no spaces, so what follows one is not a part of it.
+    if after_comma.starts_with(' ') {
+        return is_known_format(name) || name.split(' ').all(could_name_format);
     }
+    // Commas are common in a query, and so are ordinary words such as "text".
     if has_query(url) {
-        return is_known(name) && !WORDS.contains(&name);
+        return is_known_format(name) && !WORDS.contains(&name);
     }
-    let has_extension = url.split('/').skip(3).last().is_some_and(|file| file.contains('.'));
-    is_known(name) || (is_name(name) && (has_extension || name.starts_with(char::is_uppercase)))
+    let is_set_apart = ends_in_file_name(url) || name.starts_with(char::is_uppercase);
+    is_known_format(name) || (could_name_format(name) && is_set_apart)
+}
+
+/// Returns whether text that is read as the format cannot be a part of the URL instead.
+fn is_certainly_format(url: &str, after_comma: &str) -> bool {
+    let name = after_comma.trim();
+    let is_media_type = name.contains('/');
+    let may_be_query_value = has_query(url) && !name.contains(char::is_uppercase);
+    after_comma.starts_with(' ') || is_media_type || (is_known_format(name) && !may_be_query_value)
+}
+
+fn ends_in_file_name(url: &str) -> bool {
+    // The path follows `https://host`, which has three parts between slashes.
+    let path_segments = url.split('/').skip(3);
+    path_segments.last().is_some_and(|segment| segment.contains('.'))
 }
 
 fn has_query(url: &str) -> bool {
@@ -86,7 +113,7 @@ fn has_query(url: &str) -> bool {
 }
 
 /// Returns whether the text is the name of a known format, or any media type.
-fn is_known(name: &str) -> bool {
+fn is_known_format(name: &str) -> bool {
     let is_media_type = name.split_once('/').is_some_and(|(kind, _)| {
         let is_plain = |c: char| c.is_ascii_alphanumeric() || "/.+-_".contains(c);
         vocabulary::media_type(&format!("{kind}/any")).is_some() && name.chars().all(is_plain)
@@ -97,7 +124,7 @@ fn is_known(name: &str) -> bool {
 }
 
 /// Returns whether the text could name an unknown format. A file name such as `b.csv` cannot.
-fn is_name(text: &str) -> bool {
+fn could_name_format(text: &str) -> bool {
     let has_extension =
         text.rsplit_once('.').is_some_and(|(_, end)| end.contains(char::is_alphabetic));
     text.starts_with(|c: char| c.is_ascii_alphabetic())

@@ -6,9 +6,9 @@ use clap::Args;
 use dela_protocol::api::{FileRemoval, FileReplicas, RemovalParty};
 use dela_protocol::id::EntityId;
 
-use super::{explain, spaced};
+use super::{explain_if_too_old, without_hyphens};
 use crate::args::{Global, TokenArgs};
-use crate::client::{Answer, ClientError};
+use crate::client::{Answer, ClientError, build_query};
 use crate::error::Error;
 use crate::lookup::{self, DatasetName};
 use crate::output::{Cut, Left, Output, Right, Table, bytes, clean, count, moment, number, pages};
@@ -30,52 +30,59 @@ struct ListArgs {
     token: TokenArgs,
 }
 
-/// The total number of items, the items of one page, and the cursor of the next page.
-type Page<Item> = (u64, Vec<Item>, Option<String>);
+/// One page of a list.
+struct Page<Item> {
+    /// The number of items on all pages.
+    total: u64,
+    items: Vec<Item>,
+    /// The cursor of the next page.
+    next: Option<String>,
+}
 
 impl ListArgs {
     /// Requests pages up to the limit and returns their items. With `--json`, prints them as one
-    /// response, in which the array is called `field`, and returns `None`.
-    fn fetch<List, Item>(
+    /// response, in which the array is called `list_field`, and returns `None`.
+    fn fetch_or_print_json<List, Item>(
         &self,
-        (field, filters): (&str, &[(&str, &str)]),
+        list_field: &str,
+        filters: &[(&str, &str)],
         request: impl Fn(&[(&str, &str)]) -> Result<Answer<List>, ClientError>,
-        split: impl Fn(List) -> Page<Item>,
+        into_page: impl Fn(List) -> Page<Item>,
         output: &mut Output,
     ) -> Result<Option<Vec<Item>>, Error> {
         let mut items = Vec::new();
-        let mut responses = Vec::new();
-        let mut after = None::<String>;
-        let mut wanted = self.limit;
+        let mut json_pages = Vec::new();
+        let mut cursor = None::<String>;
+        let mut remaining = self.limit;
         let total = loop {
-            let limit = wanted.min(PAGE_MAX);
-            let limit_text = limit.to_string();
-            let mut query = filters.to_vec();
-            query.push(("limit", limit_text.as_str()));
-            if let Some(after) = after.as_deref() {
-                query.push(("after", after));
-            }
-            if let Some(language) = output.request_language() {
-                query.push(("language", language));
-            }
-            let answer = request(&query).map_err(explain)?;
-            let (total, page, next) = split(answer.value);
-            items.extend(page);
-            responses.push(answer.json);
-            after = next;
-            wanted -= limit;
-            if after.is_none() || wanted == 0 {
-                break total;
+            let page_size = remaining.min(PAGE_MAX);
+            let page_size_text = page_size.to_string();
+            let paging = build_query(&[
+                ("limit", Some(&page_size_text)),
+                ("after", cursor.as_deref()),
+                ("language", output.request_language()),
+            ]);
+            let answer = request(&[filters, &paging].concat()).map_err(explain_if_too_old)?;
+            let page = into_page(answer.value);
+
+            items.extend(page.items);
+            json_pages.push(answer.json);
+            cursor = page.next;
+            remaining -= page_size;
+            if cursor.is_none() || remaining == 0 {
+                break page.total;
             }
         };
 
-        if after.is_some() {
-            let shown = number(self.limit.into());
-            let total = number(total);
-            output.warning(&format!("only {shown} of {total} files are listed; raise `--limit`"));
+        if cursor.is_some() {
+            let listed = number(self.limit.into());
+            output.warning(&format!(
+                "only {listed} of {} files are listed; raise `--limit`",
+                number(total)
+            ));
         }
         if output.is_json() {
-            let json = pages::join(&responses, field, after.as_deref());
+            let json = pages::join(&json_pages, list_field, cursor.as_deref());
             output.json(&json.map_err(std::io::Error::from)?)?;
             return Ok(None);
         }
@@ -103,16 +110,18 @@ pub(super) struct CopiesArgs {
 impl CopiesArgs {
     pub(super) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.writing_client(&self.list.token, output);
-        let agency = self.agency.as_deref().map(|name| lookup::agency(&client, name));
-        let agency = agency.transpose()?.map(|id| id.to_string());
-        let filters: Vec<_> = agency.iter().map(|id| ("agency", id.as_str())).collect();
-        let copies = self.list.fetch(
-            ("copies", &filters),
+        let agency = match &self.agency {
+            Some(name) => Some(lookup::resolve_agency(&client, name)?.to_string()),
+            None => None,
+        };
+        let filters = build_query(&[("agency", agency.as_deref())]);
+        let copies = self.list.fetch_or_print_json(
+            "copies",
+            &filters,
             |query| client.replica_copies(query),
-            |list| (list.total, list.copies, list.next),
+            |list| Page { total: list.total, items: list.copies, next: list.next },
             output,
         )?;
-        // With `--json`, the list has already been printed.
         let Some(copies) = copies else { return Ok(()) };
         if copies.is_empty() {
             let whose = if agency.is_some() { "that agency" } else { "other agencies" };
@@ -130,7 +139,7 @@ impl CopiesArgs {
             Cut("DATASET"),
         ]);
         for copy in copies {
-            let role = spaced(&copy.role) + if copy.is_leaving { ", leaving" } else { "" };
+            let role = without_hyphens(&copy.role) + if copy.is_leaving { ", leaving" } else { "" };
             let dataset = copy
                 .dataset
                 .map_or_else(|| "unknown".to_owned(), |id| dataset_cell(id, &copy.title));
@@ -152,13 +161,13 @@ pub(super) struct ShortfallsArgs {
 impl ShortfallsArgs {
     pub(super) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.writing_client(&self.list.token, output);
-        let files = self.list.fetch(
-            ("files", &[]),
+        let files = self.list.fetch_or_print_json(
+            "files",
+            &[],
             |query| client.replica_shortfalls(query),
-            |list| (list.total, list.files, list.next),
+            |list| Page { total: list.total, items: list.files, next: list.next },
             output,
         )?;
-        // With `--json`, the list has already been printed.
         let Some(mut files) = files else { return Ok(()) };
         if files.is_empty() {
             output.say("none of your agency's files is below the target");
@@ -177,17 +186,22 @@ impl ShortfallsArgs {
             table.row([
                 file.name.clone(),
                 file.edition.short(),
-                file.checked_at.map_or_else(|| "?".to_owned(), |_| number(file.replicas)),
-                spaced(file.shortfall.as_deref().unwrap_or_default()),
+                if file.checked_at.is_some() { number(file.replicas) } else { "?".to_owned() },
+                without_hyphens(file.shortfall.as_deref().unwrap_or_default()),
                 dataset_cell(file.dataset, &file.title),
             ]);
         }
 
         output.table(&table)?;
-        let reasons =
-            files.iter().filter_map(|file| Some((file.shortfall.as_ref()?, file.reason.as_ref()?)));
-        for (shortfall, reason) in reasons.collect::<BTreeSet<_>>() {
-            output.say(&clean(&format!("{}: {reason}", spaced(shortfall))));
+
+        let mut distinct_reasons = BTreeSet::new();
+        for file in &files {
+            if let (Some(shortfall), Some(reason)) = (&file.shortfall, &file.reason) {
+                distinct_reasons.insert((shortfall, reason));
+            }
+        }
+        for (shortfall, reason) in distinct_reasons {
+            output.say(&clean(&format!("{}: {reason}", without_hyphens(shortfall))));
         }
         output.suggest("`dela replicas holders DATASET` shows the response of each agency");
         Ok(())
@@ -208,7 +222,8 @@ pub(super) struct HoldersArgs {
 impl HoldersArgs {
     pub(super) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.client();
-        let answer = client.dataset_replicas(&self.dataset.resolve(&client)?).map_err(explain)?;
+        let answer =
+            client.dataset_replicas(&self.dataset.resolve(&client)?).map_err(explain_if_too_old)?;
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
@@ -216,8 +231,8 @@ impl HoldersArgs {
         if report.files.is_empty() {
             output.say("this dataset has no shared files");
         }
-        for (place, file) in report.files.iter().enumerate() {
-            if place > 0 {
+        for (index, file) in report.files.iter().enumerate() {
+            if index > 0 {
                 output.line("")?;
             }
             show_holders(file, report.target, output)?;
@@ -249,7 +264,8 @@ fn show_holders(file: &FileReplicas, target: u64, output: &mut Output) -> Result
             .field("holder", &format!("{}, checked {}", holder.name, moment(holder.checked_at)))?;
     }
     for other in &file.others {
-        output.field("not counted", &format!("{}: {}", other.name, spaced(&other.state)))?;
+        output
+            .field("not counted", &format!("{}: {}", other.name, without_hyphens(&other.state)))?;
     }
     Ok(())
 }
@@ -284,10 +300,11 @@ impl RemovalsArgs {
             filters.push(("unconfirmed", "true"));
         }
 
-        let removals = self.list.fetch(
-            ("removals", &filters),
+        let removals = self.list.fetch_or_print_json(
+            "removals",
+            &filters,
             |query| client.replica_removals(query),
-            |list| (list.total, list.removals, list.next),
+            |list| Page { total: list.total, items: list.removals, next: list.next },
             output,
         )?;
         let Some(removals) = removals else { return Ok(()) };
@@ -300,8 +317,8 @@ impl RemovalsArgs {
             return Ok(());
         }
 
-        for (place, removal) in removals.iter().enumerate() {
-            if place > 0 {
+        for (index, removal) in removals.iter().enumerate() {
+            if index > 0 {
                 output.line("")?;
             }
             show_removal(removal, output)?;
@@ -317,19 +334,23 @@ impl RemovalsArgs {
     }
 }
 
-/// Returns what the connected peers with an old release cannot do. Unknown peers may have any release.
+/// Returns what the connected peers with an old release cannot do.
 fn notes_on_old_peers(peers: Option<&[dela_protocol::api::Peer]>) -> Vec<&'static str> {
-    const NOTES: [(&str, &str); 2] = [
-        ("dela/0.1.", "nodes of release 0.1.0 cannot confirm"),
-        (
-            "dela/0.2.",
-            "nodes of release 0.2.0 confirm, but keep the first rows until `delad compact`",
-        ),
-    ];
-    let programs = || peers.into_iter().flatten().filter_map(|peer| peer.software.as_deref());
-    let is_connected =
-        |release: &str| peers.is_none() || programs().any(|program| program.starts_with(release));
-    NOTES.into_iter().filter(|(release, _)| is_connected(release)).map(|(_, note)| note).collect()
+    let may_have_release = |prefix: &str| {
+        // Unknown peers may have any release.
+        let Some(peers) = peers else { return true };
+        let mut programs = peers.iter().filter_map(|peer| peer.software.as_deref());
+        programs.any(|program| program.starts_with(prefix))
+    };
+
+    let mut notes = Vec::new();
+    if may_have_release("dela/0.1.") {
+        notes.push("nodes of release 0.1.0 cannot confirm");
+    }
+    if may_have_release("dela/0.2.") {
+        notes.push("nodes of release 0.2.0 confirm, but keep the first rows until `delad compact`");
+    }
+    notes
 }
 
 fn show_removal(removal: &FileRemoval, output: &mut Output) -> Result<(), Error> {
@@ -351,11 +372,11 @@ fn show_removal(removal: &FileRemoval, output: &mut Output) -> Result<(), Error>
         output.field("unfinished", "this node has yet to erase the first rows from its store")?;
     }
     for former in &removal.former_federations {
-        output.field("moved", &crate::commands::removal::former_federation(former))?;
+        output.field("moved", &crate::commands::removal::describe_former_federation(former))?;
     }
-    let is_alone = removal.former_federations.is_empty()
+    let has_nobody_to_ask = removal.former_federations.is_empty()
         && groups.iter().all(|(_, agencies)| agencies.is_empty());
-    if is_alone && !removal.is_erasure_pending {
+    if has_nobody_to_ask && !removal.is_erasure_pending {
         output.field("confirmed", "there is no other agency to ask")?;
     }
     Ok(())

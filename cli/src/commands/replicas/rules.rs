@@ -2,8 +2,9 @@
 
 use clap::Args;
 use dela_protocol::api::ReplicaRuleReport;
+use dela_protocol::id::AgencyId;
 
-use super::explain;
+use super::explain_if_too_old;
 use crate::args::{Global, TokenArgs};
 use crate::client::{Answer, Client, RuleSubject};
 use crate::commands::federation::confirm::ConfirmArgs;
@@ -23,24 +24,19 @@ struct SubjectArgs {
 }
 
 impl SubjectArgs {
-    /// Returns the subject for the API. The node resolves datasets, because they may be hidden or
-    /// withdrawn. To undo a rule, an unknown agency is also looked up among the rules, because it
-    /// may have left the federation.
+    /// Returns the subject for the API.
     fn resolve(&self, client: &Client, is_undo: bool) -> Result<RuleSubject, Error> {
+        // The node resolves datasets, because they may be hidden or withdrawn.
         if let Some(dataset) = &self.dataset {
             return Ok(RuleSubject::Dataset(dataset.id_or_iri(client)?));
         }
         let name = self.agency.as_deref().unwrap_or_default();
-        let found = lookup::agency_to_change(client, name);
-        if found.is_err() && is_undo {
-            let overview = client.replicas().map_err(explain)?.value;
-            let rules = overview.pins.into_iter().chain(overview.exclusions);
-            let agencies = rules.filter_map(|rule| Some((rule.id.parse().ok()?, rule.name)));
-            if let [(id, _)] = lookup::named(name, agencies).as_slice() {
-                return Ok(RuleSubject::Agency(id.to_string()));
-            }
-        }
-        Ok(RuleSubject::Agency(found?.to_string()))
+        let id = match lookup::resolve_agency_to_change(client, name) {
+            // An agency that has left the federation is known only from its rule.
+            Err(error) if is_undo => find_agency_among_rules(client, name)?.ok_or(error)?,
+            result => result?,
+        };
+        Ok(RuleSubject::Agency(id.to_string()))
     }
 }
 
@@ -66,10 +62,14 @@ impl PinArgs {
         let client = global.writing_client(&self.token, output);
         let subject = self.subject.resolve(&client, self.undo)?;
         if self.undo {
-            let answer = client.remove_replica_rule(&subject, "pin").map_err(explain)?;
-            return report("Unpinned", &answer, output);
+            let answer = client.remove_replica_rule(&subject, "pin").map_err(explain_if_too_old)?;
+            return print_rule_change("Unpinned", &answer, output);
         }
-        report("Pinned", &client.set_replica_rule(&subject, "pin").map_err(explain)?, output)?;
+        print_rule_change(
+            "Pinned",
+            &client.set_replica_rule(&subject, "pin").map_err(explain_if_too_old)?,
+            output,
+        )?;
         output.suggest("files are fetched in the background; `dela replicas` shows the progress");
         Ok(())
     }
@@ -98,8 +98,9 @@ impl ExcludeArgs {
         let client = global.writing_client(&self.token, output);
         let subject = self.subject.resolve(&client, self.undo)?;
         if self.undo {
-            let answer = client.remove_replica_rule(&subject, "exclude").map_err(explain)?;
-            return report("No longer excluding", &answer, output);
+            let answer =
+                client.remove_replica_rule(&subject, "exclude").map_err(explain_if_too_old)?;
+            return print_rule_change("No longer excluding", &answer, output);
         }
         let name = match &subject {
             RuleSubject::Agency(id) => {
@@ -111,9 +112,9 @@ impl ExcludeArgs {
             "delete this node's copies of the files of {} now, even if they are the last ones",
             clean(&name)
         );
-        self.confirm.ask(&[&consequence], None, output)?;
-        let answer = client.set_replica_rule(&subject, "exclude").map_err(explain)?;
-        report("Excluded", &answer, output)?;
+        self.confirm.ask(&[&consequence], output)?;
+        let answer = client.set_replica_rule(&subject, "exclude").map_err(explain_if_too_old)?;
+        print_rule_change("Excluded", &answer, output)?;
         output.suggest(
             "this node still shows the data, and caches files that visitors request; `dela hide \
              DATASET --reason TEXT` stops that too",
@@ -122,7 +123,21 @@ impl ExcludeArgs {
     }
 }
 
-fn report(
+fn find_agency_among_rules(client: &Client, name: &str) -> Result<Option<AgencyId>, Error> {
+    let overview = client.replicas().map_err(explain_if_too_old)?.value;
+    let mut agencies = Vec::new();
+    for rule in overview.pins.into_iter().chain(overview.exclusions) {
+        if let Ok(id) = rule.id.parse() {
+            agencies.push((id, rule.name));
+        }
+    }
+    match lookup::agencies_named(name, agencies).as_slice() {
+        [(id, _)] => Ok(Some(*id)),
+        _ => Ok(None),
+    }
+}
+
+fn print_rule_change(
     verb: &str,
     answer: &Answer<ReplicaRuleReport>,
     output: &mut Output,
@@ -130,23 +145,30 @@ fn report(
     if output.is_json() {
         return Ok(output.json(&answer.json)?);
     }
-    let ReplicaRuleReport {
-        subject, rule, previous, deleted_files, deleted_bytes, warnings, ..
-    } = &answer.value;
+    let report = &answer.value;
+    let subject = &report.subject;
     let name = if subject.name.is_empty() { &subject.id } else { &subject.name };
-    let deleted = match deleted_files {
-        0 if rule.as_deref() == Some("exclude") => "; there were no copies to delete".to_owned(),
+    let deletions = match report.deleted_files {
+        0 if report.rule.as_deref() == Some("exclude") => {
+            "; there were no copies to delete".to_owned()
+        }
         0 => String::new(),
         files => {
-            format!("; deleted {} ({})", count(*files, "copy", "copies"), bytes(*deleted_bytes))
+            format!(
+                "; deleted {} ({})",
+                count(files, "copy", "copies"),
+                bytes(report.deleted_bytes)
+            )
         }
     };
-    output.done(&clean(&format!("{verb} the {} \"{name}\"{deleted}", subject.scope)))?;
-    let has_another_rule = rule.is_some() && rule != previous;
-    if has_another_rule && let Some(previous) = previous {
+    output.done(&clean(&format!("{verb} the {} \"{name}\"{deletions}", subject.scope)))?;
+
+    if let (Some(rule), Some(previous)) = (&report.rule, &report.previous)
+        && rule != previous
+    {
         output.say(&clean(&format!("this replaces the rule `{previous}`")));
     }
-    for warning in warnings {
+    for warning in &report.warnings {
         output.warning(warning);
     }
     Ok(())

@@ -10,7 +10,7 @@ use clap::ValueEnum;
 use indicatif::{HumanBytes, ProgressBar};
 
 use super::{Caveats, RowsArgs, with_query};
-use crate::client::{Client, ClientError, RowDownload, TableName};
+use crate::client::{Client, ClientError, RowDownload, RowStream, TableName};
 use crate::error::Error;
 use crate::output::{Output, count, write_file};
 
@@ -73,7 +73,7 @@ impl Format {
             (None, Some(path)) => Self::from_path(path)?,
             (None, None) => return Ok(None),
         };
-        if !format.is_text() && to_file(path).is_none() && output.is_terminal() {
+        if !format.is_text() && unless_stdout(path).is_none() && output.is_terminal() {
             let name = format.name();
             return Err(Error::usage(format!("{name} cannot be shown in a terminal"))
                 .hint(format!("save it with `-o rows.{name}`")));
@@ -88,7 +88,7 @@ impl Format {
         path: Option<&Path>,
         output: &mut Output,
     ) -> Result<(), Error> {
-        let Some(path) = to_file(path) else {
+        let Some(path) = unless_stdout(path) else {
             let is_json = matches!(self, Self::Jsonl | Self::Geojson);
             return Ok(if is_json { output.json_lines(body) } else { output.stream(body) }?);
         };
@@ -110,7 +110,7 @@ impl Format {
     }
 }
 
-fn to_file(path: Option<&Path>) -> Option<&Path> {
+fn unless_stdout(path: Option<&Path>) -> Option<&Path> {
     path.filter(|path| *path != Path::new("-"))
 }
 
@@ -124,7 +124,7 @@ impl RowsArgs {
 
     /// Returns the file to write; `-` is stdout.
     fn path(&self) -> Option<&Path> {
-        to_file(self.output.as_deref())
+        unless_stdout(self.output.as_deref())
     }
 
     /// Downloads all rows, or as many as are requested.
@@ -137,35 +137,50 @@ impl RowsArgs {
     ) -> Result<(), Error> {
         let mut pages = Pages { args: self, client, table, format, page_rows: u64::MAX };
         let offset = self.offset.unwrap_or_default();
-        let first = output.with_spinner("waiting for the node", || pages.first(offset))?;
-        let caveats = self.print_caveats(client, table, &first, output)?;
+        let first_page = output.with_spinner("waiting for the node", || pages.first(offset))?;
+        let caveats = self.print_caveats(client, table, &first_page, output)?;
 
-        let RowDownload { stream, bytes, .. } = first;
-        let total = stream.total;
+        let RowStream { body, total, next } = first_page.stream;
         let limit = self.limit.unwrap_or(u64::MAX);
-        let rows = total.map(|total| total.saturating_sub(offset).min(limit));
-        let (meter, bar) = match (format.is_text(), rows, bytes) {
-            // A bar would be drawn between the rows.
-            _ if self.path().is_none() && output.is_terminal() => {
-                (Meter::Bytes, ProgressBar::hidden())
-            }
-            (true, Some(rows), _) => (Meter::Lines, output.progress(rows, "downloading", false)),
-            (_, _, Some(bytes)) => (Meter::Bytes, output.progress(bytes, "downloading", true)),
-            _ => (Meter::Unbounded, output.spinner("downloading")),
-        };
+        let expected_rows = total.map(|total| total.saturating_sub(offset).min(limit));
+        let (meter, bar) = self.start_progress(format, expected_rows, first_page.bytes, output);
 
-        let body = stream.body;
-        let next = stream.next;
-        let all = AllPages { pages, body, after: offset, next, total, meter, bar: bar.clone() };
-        let written = format.write(BufReader::with_capacity(READ_BYTES, all), self.path(), output);
+        let all_pages =
+            AllPages { pages, body, after: offset, next, total, meter, bar: bar.clone() };
+        let result =
+            format.write(BufReader::with_capacity(READ_BYTES, all_pages), self.path(), output);
         bar.finish_and_clear();
-        written?;
+        result?;
 
-        self.require_rows(table, if caveats.has_no_rows() { 0 } else { total.unwrap_or(1) })?;
-        if let (Some(path), Some(rows)) = (self.path(), rows) {
+        if total == Some(0) || caveats.has_no_rows() {
+            return Err(self.no_rows_error(table));
+        }
+        if let (Some(path), Some(rows)) = (self.path(), expected_rows) {
             output.say(&format!("wrote {} to {}", count(rows, "row", "rows"), path.display()));
         }
         Ok(())
+    }
+
+    fn start_progress(
+        &self,
+        format: Format,
+        expected_rows: Option<u64>,
+        expected_bytes: Option<u64>,
+        output: &Output,
+    ) -> (Meter, ProgressBar) {
+        let prints_to_terminal = self.path().is_none() && output.is_terminal();
+        if prints_to_terminal {
+            // A bar would be drawn between the rows.
+            (Meter::Bytes, ProgressBar::hidden())
+        } else if format.is_text()
+            && let Some(rows) = expected_rows
+        {
+            (Meter::Lines, output.item_progress(rows, "downloading"))
+        } else if let Some(bytes) = expected_bytes {
+            (Meter::Bytes, output.byte_progress(bytes, "downloading"))
+        } else {
+            (Meter::Unbounded, output.spinner("downloading"))
+        }
     }
 
     /// Prints the caveats of a download that has started, and returns them.
@@ -177,20 +192,29 @@ impl RowsArgs {
         output: &mut Output,
     ) -> Result<Caveats, Error> {
         // An aggregate returns one row even if no row matches.
-        let may_have_no_rows =
-            download.stream.total == Some(1) && self.grouping.parameters().next().is_some();
-        if !(download.has_warnings || may_have_no_rows || download.version.is_some()) {
+        let is_aggregate = self.grouping.parameters().next().is_some();
+        let may_have_no_rows = is_aggregate && download.stream.total == Some(1);
+        let is_combined_table = download.version.is_some();
+        let may_have_caveats = download.has_warnings || may_have_no_rows || is_combined_table;
+        if !may_have_caveats {
             return Ok(Caveats::default());
         }
 
         // The caveats come from a second request, so they apply only if the table is still the
         // same.
-        let caveats = self.caveats(client, table)?;
-        let described = caveats.sources.as_ref().map(|sources| (&sources.version, sources.partial));
-        if described == download.version.as_ref().map(|version| (version, download.is_partial)) {
+        let caveats = self.fetch_caveats(client, table)?;
+        let is_same_table = match (&caveats.sources, &download.version) {
+            (Some(sources), Some(version)) => {
+                sources.version == *version && sources.partial == download.is_partial
+            }
+            (None, None) => true,
+            _ => false,
+        };
+        if is_same_table {
             caveats.print(table, output);
             return Ok(caveats);
         }
+
         if download.is_partial {
             output.warning("The download is partial: some shared rows are missing.");
         }
@@ -223,21 +247,26 @@ impl Pages<'_> {
         let limit = Some(remaining.min(self.page_rows)).filter(|limit| *limit < u64::MAX);
         // Without either, the node serves a whole table as Parquet from its cache.
         let parameters = self.args.parameters(limit, Some(after).filter(|after| *after > 0));
-        with_query(&parameters, |it| self.client.row_download(self.table, it, self.format.name()))
+        with_query(&parameters, |query| {
+            self.client.row_download(self.table, query, self.format.name())
+        })
     }
 
-    fn first(&mut self, after: u64) -> Result<RowDownload, ClientError> {
-        let first = self.request(after);
+    fn first(&mut self, offset: u64) -> Result<RowDownload, ClientError> {
+        let whole_result = self.request(offset);
+        // An older node refuses a download that is too long with 400, so it is requested again in
+        // pages. Any other cause of a 400 recurs then.
+        let is_refused = whole_result.as_ref().is_err_and(|error| error.status() == Some(400));
+        if is_refused && self.format.can_be_joined() {
+            self.page_rows = if self.format == Format::Jsonl { PAGE_ROWS } else { CSV_PAGE_ROWS };
+            return self.request(offset);
+        }
 
-        // A node refuses a download that is too long with 400. Any other cause recurs with pages.
-        let is_refused = first.as_ref().is_err_and(|error| error.status() == Some(400));
-        let needs_pages = is_refused && self.format.can_be_joined();
+        // If the node has cut the result short, the later pages must be within its limit.
         if self.format == Format::Jsonl {
             self.page_rows = PAGE_ROWS;
-        } else if needs_pages {
-            self.page_rows = CSV_PAGE_ROWS;
         }
-        if needs_pages { self.request(after) } else { first }
+        whole_result
     }
 }
 
@@ -267,21 +296,22 @@ struct AllPages<'a> {
 impl AllPages<'_> {
     /// Moves to the next page. Returns whether there is one.
     fn turn_page(&mut self) -> io::Result<bool> {
-        let Some(next) = self.next.filter(|next| *next < self.pages.end()) else {
+        let Some(next_offset) = self.next.filter(|next_offset| *next_offset < self.pages.end())
+        else {
             return Ok(false);
         };
-        let broken = |reason: &str| {
+        let interruption = |reason: &str| {
             let node = self.pages.client.node().to_string();
             let reason = reason.to_owned();
             io::Error::other(ClientError::BrokenOff { node, reason })
         };
-        if next <= self.after || !self.pages.format.can_be_joined() {
-            return Err(broken("the node returned only some of the rows"));
+        if next_offset <= self.after || !self.pages.format.can_be_joined() {
+            return Err(interruption("the node returned only some of the rows"));
         }
 
-        let stream = self.pages.request(next).map_err(io::Error::other)?.stream;
+        let stream = self.pages.request(next_offset).map_err(io::Error::other)?.stream;
         if stream.total != self.total {
-            return Err(broken("the table changed during the download"));
+            return Err(interruption("the table changed during the download"));
         }
 
         let mut body = BufReader::new(stream.body);
@@ -290,7 +320,7 @@ impl AllPages<'_> {
             body.skip_until(b'\n')?;
         }
         self.body = Box::new(body);
-        self.after = next;
+        self.after = next_offset;
         self.next = stream.next;
         Ok(true)
     }
@@ -299,12 +329,15 @@ impl AllPages<'_> {
         if self.bar.is_hidden() {
             return;
         }
-        let amount = match self.meter {
-            Meter::Lines => bytes.split(|byte| *byte == b'\n').count() - 1,
+        let line_breaks = || bytes.split(|byte| *byte == b'\n').count() - 1;
+        let advance = match self.meter {
+            Meter::Lines => line_breaks(),
             Meter::Bytes | Meter::Unbounded => bytes.len(),
         };
-        let position = self.bar.position().saturating_add(amount as u64);
-        self.bar.set_position(position.min(self.bar.length().unwrap_or(u64::MAX)));
+        let position = self.bar.position().saturating_add(advance as u64);
+        // A header, or a cell with line breaks, gives more lines than rows.
+        let bar_end = self.bar.length().unwrap_or(u64::MAX);
+        self.bar.set_position(position.min(bar_end));
         if matches!(self.meter, Meter::Unbounded) {
             self.bar.set_message(format!("downloading {}", HumanBytes(position)));
         }

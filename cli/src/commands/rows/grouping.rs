@@ -55,12 +55,17 @@ impl Grouping {
             &self.distinct,
             &self.count,
         ];
-        let ratios =
-            self.sum.iter().filter_map(|sum| Some((sum.ratio.as_str(), self.per.clone()?)));
-        let parameters = flags.into_iter().flatten();
-        parameters
-            .map(|parameter| (parameter.name.as_str(), parameter.value.to_owned()))
-            .chain(ratios)
+        let groups_and_aggregates = flags
+            .into_iter()
+            .flatten()
+            .map(|parameter| (parameter.name.as_str(), parameter.value.to_owned()));
+
+        // `--per` divides each sum by the same column.
+        let ratios = self
+            .per
+            .iter()
+            .flat_map(|divisor| self.sum.iter().map(|sum| (sum.ratio.as_str(), divisor.clone())));
+        groups_and_aggregates.chain(ratios)
     }
 }
 

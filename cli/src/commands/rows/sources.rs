@@ -10,15 +10,17 @@ const MISSING_SHOWN_MAX: usize = 10;
 /// Prints the sources, after the node's warnings.
 pub(super) fn print(sources: &CombinedSources, specification: &str, output: &mut Output) {
     let mut missing: Vec<_> = sources.missing.iter().collect();
+    // The files that make the table partial come first.
     missing.sort_by_key(|missing| !missing.partial);
-    for one in missing.iter().take(MISSING_SHOWN_MAX) {
-        output.say(&missing_line(one));
+    for gap in missing.iter().take(MISSING_SHOWN_MAX) {
+        output.say(&missing_line(gap));
     }
     output.say(&summary(sources));
     if missing.len() > MISSING_SHOWN_MAX {
-        let all = sources.full_counts().missing;
-        output
-            .suggest(&format!("`dela spec show {specification}` lists all {all} that are missing"));
+        let total = sources.full_counts().missing;
+        output.suggest(&format!(
+            "`dela spec show {specification}` lists all {total} that are missing"
+        ));
     }
 }
 

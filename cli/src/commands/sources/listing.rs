@@ -5,6 +5,7 @@ use std::io;
 use clap::Args;
 use dela_protocol::api::{Extended, ListingSettings, PublisherCount, SourcePublishers};
 
+use crate::args::setting_from_flags;
 use crate::client::Client;
 use crate::error::Error;
 use crate::output::{Output, Terminal, clean, count, number};
@@ -47,16 +48,18 @@ pub(super) struct ListingArgs {
 impl ListingArgs {
     /// Returns the settings that the options give. Publishers are added to those in `old`.
     pub(super) fn settings(&self, old: &ListingSettings) -> ListingSettings {
-        let joined = |old: &Option<Vec<String>>, new: &[String]| {
-            (!new.is_empty()).then(|| old.iter().flatten().chain(new).cloned().collect())
-        };
-        let mut settings = ListingSettings::default();
-        settings.listed = if self.listed { Some(true) } else { self.own.then_some(false) };
-        settings.copy_files =
-            if self.no_files { Some(false) } else { self.copy_files.then_some(true) };
-        settings.publishers = joined(&old.publishers, &self.publisher);
-        settings.excluded_publishers = joined(&old.excluded_publishers, &self.exclude);
-        settings
+        let mut change = ListingSettings::default();
+        change.listed = setting_from_flags(self.listed, self.own);
+        change.copy_files = setting_from_flags(self.copy_files, self.no_files);
+        if !self.publisher.is_empty() {
+            let old_names = old.publishers.as_deref().unwrap_or_default();
+            change.publishers = Some([old_names, &self.publisher].concat());
+        }
+        if !self.exclude.is_empty() {
+            let old_names = old.excluded_publishers.as_deref().unwrap_or_default();
+            change.excluded_publishers = Some([old_names, &self.exclude].concat());
+        }
+        change
     }
 }
 
@@ -70,26 +73,29 @@ pub(super) fn include(
         let excluded = change
             .excluded_publishers
             .get_or_insert_with(|| old.excluded_publishers.clone().unwrap_or_default());
-        let is_meant = |one: &mut String| one.to_lowercase() == name.trim().to_lowercase();
-        if excluded.extract_if(.., is_meant).count() == 0 {
+        let lower_case_name = name.trim().to_lowercase();
+        let has_name = |publisher: &String| publisher.to_lowercase() == lower_case_name;
+        if !excluded.iter().any(has_name) {
             return Err(Error::refused(format!("\"{}\" is not excluded", clean(name)))
                 .hint("`dela sources show SOURCE` names the excluded publishers"));
         }
+        excluded.retain(|publisher| !has_name(publisher));
     }
     Ok(())
 }
 
-fn named(publishers: &[PublisherCount]) -> String {
+fn describe_publishers(publishers: &[PublisherCount]) -> String {
     let first = publishers.iter().take(NAMED_MAX);
-    let names: Vec<_> =
-        first.map(|one| format!("{} ({})", one.name, number(one.datasets))).collect();
+    let names: Vec<_> = first
+        .map(|publisher| format!("{} ({})", publisher.name, number(publisher.datasets)))
+        .collect();
     let more = if publishers.len() > NAMED_MAX { " and others" } else { "" };
     clean(&format!("{}{more}", names.join(", "))).into_owned()
 }
 
 /// Asks at a terminal whether a catalogue that has other publishers is to be listed. Returns `None`
 /// if there is no terminal or nothing to ask.
-pub(super) fn ask(
+pub(super) fn ask_whether_listed(
     client: &Client,
     address: &str,
     output: &mut Output,
@@ -108,7 +114,7 @@ pub(super) fn ask(
 
     output.finish()?;
     let details = [
-        format!("This catalogue has datasets from {}.", named(&others)),
+        format!("This catalogue has datasets from {}.", describe_publishers(&others)),
         "l  list them under their own publishers: it is another organisation's catalogue"
             .to_owned(),
         "o  publish them as your agency's own, for example for a department".to_owned(),
@@ -122,57 +128,64 @@ pub(super) fn ask(
 
 /// Prints whose catalogue a source is, and what became of its datasets.
 pub(super) fn show(id: &str, listing: &Listing, output: &mut Output) -> io::Result<()> {
-    let Extended { base: settings, more: found } = listing;
+    let Extended { base: settings, more: last_harvest } = listing;
     let is_listed = settings.listed == Some(true);
-    let names = |list: &Option<Vec<String>>| list.as_deref().unwrap_or_default().join("; ");
-    let datasets = |number: u64, rest: &str| match number {
-        0 => String::new(),
-        _ => format!("{} {rest}", count(number, "dataset", "datasets")),
-    };
 
-    if is_listed && let Some(counts) = &found.listing {
+    if is_listed && let Some(counts) = &last_harvest.listing {
         let organisations = count(counts.organisations, "organisation", "organisations");
-        let listed = count(counts.datasets, "dataset", "datasets");
-        output.field("lists", &format!("{listed} of {organisations}"))?;
-        output
-            .field("left out", &datasets(counts.of_members, "that members publish themselves"))?;
-        output.field("left out", &datasets(counts.excluded, "that are not wanted"))?;
-        output.field("left out", &datasets(counts.repeated, "listed under another IRI"))?;
-        output.field(
-            "unnamed",
-            &datasets(
-                counts.unnamed,
-                "whose publisher has no name; `dela organisations merge` gives it one",
-            ),
+        let datasets = count(counts.datasets, "dataset", "datasets");
+        output.field("lists", &format!("{datasets} of {organisations}"))?;
+        show_dataset_count(
+            "left out",
+            counts.of_members,
+            "that members publish themselves",
+            output,
         )?;
+        show_dataset_count("left out", counts.excluded, "that are not wanted", output)?;
+        show_dataset_count("left out", counts.repeated, "listed under another IRI", output)?;
+        let unnamed = "whose publisher has no name; `dela organisations merge` gives it one";
+        show_dataset_count("unnamed", counts.unnamed, unnamed, output)?;
     } else if is_listed {
         output.field("lists", "other organisations' datasets")?;
     }
-    output.field(
-        "unread",
-        &datasets(found.undescribed, "that the source did not describe whole, kept as before"),
-    )?;
-    output.field("only", &names(&settings.publishers))?;
-    output.field("excluded", &names(&settings.excluded_publishers))?;
+    let undescribed = "that the source did not describe whole, kept as before";
+    show_dataset_count("unread", last_harvest.undescribed, undescribed, output)?;
+
+    let join_names = |names: &Option<Vec<String>>| names.as_deref().unwrap_or_default().join("; ");
+    output.field("only", &join_names(&settings.publishers))?;
+    output.field("excluded", &join_names(&settings.excluded_publishers))?;
     if is_listed {
-        let copied = "copied in the background; `dela links` shows the progress";
-        output.field(
-            "files",
-            if settings.copy_files == Some(false) { "not copied" } else { copied },
-        )?;
+        let files = match settings.copy_files {
+            Some(false) => "not copied",
+            Some(true) | None => "copied in the background; `dela links` shows the progress",
+        };
+        output.field("files", files)?;
     }
     warn(id, listing, output);
     Ok(())
 }
 
+/// Prints a number of datasets with their description, unless it is zero.
+fn show_dataset_count(
+    label: &str,
+    datasets: u64,
+    description: &str,
+    output: &mut Output,
+) -> io::Result<()> {
+    if datasets == 0 {
+        return Ok(());
+    }
+    output.field(label, &format!("{} {description}", count(datasets, "dataset", "datasets")))
+}
+
 /// Warns of others' datasets that count as the agency's own, and of names that match no publisher.
 pub(super) fn warn(id: &str, listing: &Listing, output: &mut Output) {
-    let found = &listing.more;
-    for name in found.listing.iter().flat_map(|counts| &counts.unmatched) {
+    let last_harvest = &listing.more;
+    for name in last_harvest.listing.iter().flat_map(|counts| &counts.unmatched) {
         output.warning(&format!("{id} has no publisher \"{}\"", clean(name)));
     }
-    if !found.other_publishers.is_empty() {
-        let others = named(&found.other_publishers);
+    if !last_harvest.other_publishers.is_empty() {
+        let others = describe_publishers(&last_harvest.other_publishers);
         output
             .warning(&format!("{id} has datasets from {others}, which count as your agency's own"));
         output.suggest(&format!(

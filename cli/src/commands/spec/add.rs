@@ -6,7 +6,7 @@ use dela_tables::limits::SCHEMA_BYTES_MAX;
 use dela_tables::read_text;
 use dela_tables::specification::Definition;
 
-use super::explain;
+use super::explain_if_too_old;
 use crate::args::{Global, TokenArgs};
 use crate::client::{NewSpecification, SourceTable};
 use crate::commands::tables;
@@ -63,12 +63,12 @@ impl AddArgs {
             ..NewSpecification::default()
         };
         if let Some(path) = &self.schema {
-            let schema = read(path)?;
+            let schema = read_text_file(path)?;
             // Each file is checked as it is added, so that an error names the file at fault.
-            check(path, &schema, &[])?;
+            validate_with_aliases(path, &schema, &[])?;
             for path in &self.aliases {
-                new.aliases.push(read(path)?);
-                check(path, &schema, &new.aliases)?;
+                new.aliases.push(read_text_file(path)?);
+                validate_with_aliases(path, &schema, &new.aliases)?;
             }
             new.schema = Some(schema);
         }
@@ -79,7 +79,8 @@ impl AddArgs {
             let file = self.file.clone();
             new.from = Some(SourceTable { dataset, file, table: self.table });
         }
-        let answer = client.add_specification(&new, output.language()).map_err(explain)?;
+        let answer =
+            client.add_specification(&new, output.language()).map_err(explain_if_too_old)?;
         if output.is_json() {
             return Ok(output.json(&answer.json)?);
         }
@@ -96,7 +97,7 @@ impl AddArgs {
         output.field("columns", &number(view.columns.len() as u64))?;
         output.field("datasets", &view.datasets.map_or_default(number))?;
 
-        tables::warn(&view.warnings, output);
+        tables::print_warnings(&view.warnings, output);
         let id = view.id.short();
         output.suggest(&format!("a dataset joins it with `dela put FILE --conforms-to {id}`"));
         Ok(())
@@ -104,7 +105,7 @@ impl AddArgs {
 }
 
 /// Reads a text file in any encoding.
-fn read(path: &str) -> Result<String, Error> {
+fn read_text_file(path: &str) -> Result<String, Error> {
     let bytes = read_schema_file(path)?;
     if bytes.len() > SCHEMA_BYTES_MAX {
         let message = format!("{path} is larger than {} MiB", SCHEMA_BYTES_MAX >> 20);
@@ -117,7 +118,7 @@ fn read(path: &str) -> Result<String, Error> {
 }
 
 /// Imports the files before they are sent, so that an error can name the last one, `path`.
-fn check(path: &str, schema: &str, aliases: &[String]) -> Result<(), Error> {
+fn validate_with_aliases(path: &str, schema: &str, aliases: &[String]) -> Result<(), Error> {
     let aliases: Vec<&[u8]> = aliases.iter().map(String::as_bytes).collect();
     let imported = Definition::import(schema.as_bytes(), &aliases);
     imported.map(drop).map_err(|refusal| Error::from_refusal(path, &refusal, "en"))

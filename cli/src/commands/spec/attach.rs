@@ -10,7 +10,7 @@ use crate::error::Error;
 use crate::lookup::DatasetName;
 use crate::output::{Cut, Left, Output, Right, Table, clean, count};
 
-fn explain(error: ClientError) -> Error {
+fn explain_if_too_old(error: ClientError) -> Error {
     Error::or_too_old(error, "attach listed datasets")
 }
 
@@ -24,7 +24,7 @@ pub(super) struct CandidatesArgs {
 impl CandidatesArgs {
     pub(super) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let answer = global.writing_client(&self.token, output).attachment_candidates();
-        output.json_or(&answer.map_err(explain)?, show_candidates)
+        output.json_or(&answer.map_err(explain_if_too_old)?, show_candidates)
     }
 }
 
@@ -43,14 +43,14 @@ fn show_candidates(list: &CandidateList, output: &mut Output) -> Result<(), Erro
         Cut("SPECIFICATION"),
         Right("COLUMNS"),
     ]);
-    for one in &list.candidates {
+    for candidate in &list.candidates {
         table.row([
-            format!("{:.8}", one.dataset),
-            one.title.clone(),
-            one.publisher.clone(),
-            format!("{:.8}", one.specification),
-            one.specification_title.clone(),
-            format!("{} of {}", one.matched, one.columns),
+            format!("{:.8}", candidate.dataset),
+            candidate.title.clone(),
+            candidate.publisher.clone(),
+            format!("{:.8}", candidate.specification),
+            candidate.specification_title.clone(),
+            format!("{} of {}", candidate.matched, candidate.columns),
         ]);
     }
 
@@ -102,7 +102,7 @@ impl AttachArgs {
         new.specification.clone_from(&self.specification);
         new.columns = self.map.iter().cloned().collect();
         let answer = output.with_spinner("Reading its files", || client.attach(&new));
-        output.json_or(&answer.map_err(explain)?, show_attachment)
+        output.json_or(&answer.map_err(explain_if_too_old)?, show_attachment)
     }
 }
 
@@ -138,7 +138,7 @@ impl DetachArgs {
     pub(super) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.writing_client(&self.token, output);
         let dataset = self.dataset.resolve(&client)?;
-        let answer = client.detach(&dataset, &self.specification).map_err(explain)?;
+        let answer = client.detach(&dataset, &self.specification).map_err(explain_if_too_old)?;
         Ok(output.json_or_done(&answer.json, &format!("Detached {:.8}", answer.value.dataset))?)
     }
 }

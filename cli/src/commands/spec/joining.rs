@@ -59,7 +59,9 @@ pub(in crate::commands) fn show_conformance(
         if report.usable {
             let rows = match report.deviating_rows {
                 0 => format!("{}, without deviations", number(report.rows)),
-                some => format!("{}, of which {} deviate", number(report.rows), number(some)),
+                deviating => {
+                    format!("{}, of which {} deviate", number(report.rows), number(deviating))
+                }
             };
             output.field("rows", &rows)?;
         }

@@ -4,10 +4,11 @@ use std::collections::BTreeMap;
 
 use clap::Args;
 use dela_protocol::api::{DataOrigin, SpecificationView};
+use dela_protocol::time::Timestamp;
 
-use super::{explain, parse_name};
+use super::{explain_if_too_old, parse_name};
 use crate::args::Global;
-use crate::client::{Coverage, CoveredEdition, in_short_form};
+use crate::client::{Coverage, CoveredDataset, CoveredEdition, in_short_form};
 use crate::error::Error;
 use crate::output::{Cut, Left, Output, Right, Table, clean, count, moment, number};
 
@@ -29,26 +30,26 @@ impl ShowArgs {
     pub(super) fn run(&self, global: &Global, output: &mut Output) -> Result<(), Error> {
         let client = global.client();
         if self.schema {
-            let answer = client.specification_schema(&self.name).map_err(explain)?;
+            let answer = client.specification_schema(&self.name).map_err(explain_if_too_old)?;
             return Ok(output.json(&format!("{:#}", answer.value))?);
         }
-        let answer = client.specification(&self.name).map_err(explain)?;
-        if !output.is_json() {
-            show(&answer.value, output)?;
-        }
-        let id = answer.value.id.to_string();
-        let request = |query: &[(&str, &str)]| client.specification_coverage(&id, query);
-        let is_whole = output.is_json();
-        let coverage = output.with_spinner("The node is combining the files", || {
-            if is_whole { request(&[]) } else { in_short_form(&[], request) }
-        })?;
+
+        let specification = client.specification(&self.name).map_err(explain_if_too_old)?;
+        let id = specification.value.id.to_string();
+        let fetch_coverage = |query: &[(&str, &str)]| client.specification_coverage(&id, query);
+        let waiting_message = "The node is combining the files";
         if output.is_json() {
+            let coverage = output.with_spinner(waiting_message, || fetch_coverage(&[]))?;
             // The coverage is added as the last field of the specification's JSON.
-            let members = answer.json.trim_end().strip_suffix('}').unwrap_or("{");
-            return Ok(output.json(&format!("{members},\"coverage\":{}}}", coverage.json))?);
+            let unclosed_object = specification.json.trim_end().strip_suffix('}').unwrap_or("{");
+            return Ok(output.json(&format!("{unclosed_object},\"coverage\":{}}}", coverage.json))?);
         }
+
+        show(&specification.value, output)?;
+        let coverage =
+            output.with_spinner(waiting_message, || in_short_form(&[], fetch_coverage))?;
         show_coverage(&coverage.value, output)?;
-        let page = client.node().link_to(&format!("/specification/{}", answer.value.id));
+        let page = client.node().link_to(&format!("/specification/{id}"));
         output.suggest(&format!("the combined table is at {page}"));
         Ok(())
     }
@@ -92,18 +93,25 @@ fn show(view: &SpecificationView, output: &mut Output) -> Result<(), Error> {
 
 /// Lists the included files, or their datasets if the node has not listed all files.
 fn show_included(coverage: &Coverage, output: &mut Output) -> Result<(), Error> {
-    let editions: u64 = coverage.datasets.iter().map(|dataset| dataset.editions).sum();
-    let is_by_dataset = editions > coverage.editions.len() as u64;
+    // The node may have listed only some files, and then each row is a dataset.
+    let file_count: u64 = coverage.datasets.iter().map(|dataset| dataset.editions).sum();
+    let is_by_dataset = file_count > coverage.editions.len() as u64;
+    let (files_column, included): (_, Vec<Included<'_>>) = if is_by_dataset {
+        (Right("FILES"), coverage.datasets.iter().map(Included::from_dataset).collect())
+    } else {
+        (Cut("FILE"), coverage.editions.iter().map(Included::from_file).collect())
+    };
+
     let mut table = Table::new([
         Left("DATASET"),
         Cut("PUBLISHER"),
-        if is_by_dataset { Right("FILES") } else { Cut("FILE") },
+        files_column,
         Right("ROWS"),
         Right("DEVIATING"),
         Left("SHARED"),
     ]);
-    let mut attached = BTreeMap::new();
-    let mut add = |origin: &DataOrigin, files, rows, deviating_rows, issued_at| {
+    let mut attached_by = BTreeMap::new();
+    for Included { origin, files, rows, deviating_rows, issued_at } in included {
         table.row([
             origin.dataset.short(),
             origin.publisher.clone(),
@@ -113,22 +121,12 @@ fn show_included(coverage: &Coverage, output: &mut Output) -> Result<(), Error> 
             moment(issued_at),
         ]);
         if origin.attached {
-            attached.insert(origin.dataset, origin.agency_name.clone());
-        }
-    };
-    if is_by_dataset {
-        for one in &coverage.datasets {
-            add(&one.origin, number(one.editions), one.rows, one.deviating_rows, one.issued_at);
-        }
-    } else {
-        for CoveredEdition { edition, report } in &coverage.editions {
-            let file = edition.file.clone();
-            add(&edition.origin, file, edition.rows, report.deviating_rows, edition.issued_at);
+            attached_by.insert(origin.dataset, &origin.agency_name);
         }
     }
     output.table(&table)?;
 
-    for (dataset, lister) in attached {
+    for (dataset, lister) in attached_by {
         let id = dataset.short();
         output.line(&clean(&format!("{id} was attached by {lister}, not by its publisher")))?;
     }
@@ -136,6 +134,38 @@ fn show_included(coverage: &Coverage, output: &mut Output) -> Result<(), Error> 
         output.suggest("`--json` lists every file");
     }
     Ok(())
+}
+
+/// A file, or all files of a dataset, whose rows are in the combined table.
+struct Included<'a> {
+    origin: &'a DataOrigin,
+    /// The name of the file, or the number of files.
+    files: String,
+    rows: u64,
+    deviating_rows: u64,
+    issued_at: Timestamp,
+}
+
+impl<'a> Included<'a> {
+    fn from_dataset(dataset: &'a CoveredDataset) -> Self {
+        Self {
+            origin: &dataset.origin,
+            files: number(dataset.editions),
+            rows: dataset.rows,
+            deviating_rows: dataset.deviating_rows,
+            issued_at: dataset.issued_at,
+        }
+    }
+
+    fn from_file(CoveredEdition { edition, report }: &'a CoveredEdition) -> Self {
+        Self {
+            origin: &edition.origin,
+            files: edition.file.clone(),
+            rows: edition.rows,
+            deviating_rows: report.deviating_rows,
+            issued_at: edition.issued_at,
+        }
+    }
 }
 
 fn show_coverage(coverage: &Coverage, output: &mut Output) -> Result<(), Error> {
@@ -156,14 +186,14 @@ fn show_coverage(coverage: &Coverage, output: &mut Output) -> Result<(), Error> 
         output.line("")?;
         output.heading("Missing")?;
         let mut table = Table::new([Left("DATASET"), Cut("PUBLISHER"), Cut("FILE"), Cut("REASON")]);
-        for one in &coverage.missing {
-            let origin = &one.origin;
-            let file = one.file.clone().unwrap_or_default();
+        for missing in &coverage.missing {
+            let origin = &missing.origin;
+            let file = missing.file.clone().unwrap_or_default();
             table.row([
                 origin.dataset.short(),
                 origin.publisher.clone(),
                 file,
-                one.message.clone(),
+                missing.message.clone(),
             ]);
         }
         output.table(&table)?;
