@@ -73,7 +73,7 @@ mod updating;
 mod waiting;
 mod went_back;
 
-use files::Chosen;
+use files::UploadTarget;
 use layout::AdminUi;
 use waiting::WaitingFile;
 
@@ -107,17 +107,17 @@ struct Workspace {
 impl Workspace {
     /// Ends the review of a dataset's file, and returns the file.
     fn end_review(&mut self, dataset: &str) -> Option<WaitingFile> {
-        let place = self.files.iter().position(|(of, _)| of == dataset)?;
-        Some(self.files.remove(place).1)
+        let position = self.files.iter().position(|(reviewed, _)| reviewed == dataset)?;
+        Some(self.files.remove(position).1)
     }
 
     /// Returns the file that is under review for a dataset or a draft.
-    fn waiting(&mut self, target: Chosen<'_>) -> Option<&mut WaitingFile> {
+    fn waiting(&mut self, target: UploadTarget<'_>) -> Option<&mut WaitingFile> {
         match target {
-            Chosen::Dataset(id) => {
-                self.files.iter_mut().find(|(of, _)| of == id).map(|(_, file)| file)
+            UploadTarget::Dataset(id) => {
+                self.files.iter_mut().find(|(reviewed, _)| reviewed == id).map(|(_, file)| file)
             }
-            Chosen::Draft(id) => self.drafts.file_mut(id),
+            UploadTarget::Draft(id) => self.drafts.file_mut(id),
         }
     }
 }

@@ -49,13 +49,13 @@ pub(crate) async fn embed_script() -> Response {
 }
 
 /// Returns a path that changes with the agency's colour, because browsers cache the assets.
-fn in_colour(path: &str, site: &Site) -> String {
+fn with_accent_version(path: &str, site: &Site) -> String {
     let colour = site.accent.map(|accent| accent.colour().to_string().replace('#', "?v="));
     format!("{path}{}", colour.unwrap_or_default())
 }
 
 pub(crate) fn style_path(site: &Site) -> String {
-    let path = in_colour("/style.css", site);
+    let path = with_accent_version("/style.css", site);
     format!("{path}{}{RELEASE}", if path.contains('?') { '&' } else { '?' })
 }
 
@@ -68,18 +68,18 @@ pub(crate) fn script_path() -> String {
 }
 
 pub(crate) fn icon_path(site: &Site) -> String {
-    in_colour("/icon.svg", site)
+    with_accent_version("/icon.svg", site)
 }
 
 /// Serves the style sheet, with the agency's accent colour.
 pub(crate) async fn style(app: App) -> Response {
     let site = app.current_site();
-    let own = site.accent.map(|accent| {
+    let accent_rules = site.accent.map(|accent| {
         let colours = accent.style();
         let icon = icon_path(&site);
         format!("{colours}:root {{ --chart-1: var(--link); }}\n.mark {{ background-image: url(\"{icon}\"); }}\n")
     });
-    cacheable("text/css; charset=utf-8", format!("{STYLE}{}", own.unwrap_or_default()))
+    cacheable("text/css; charset=utf-8", format!("{STYLE}{}", accent_rules.unwrap_or_default()))
 }
 
 /// Serves the favicon, in the agency's accent colour.

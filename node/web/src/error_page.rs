@@ -70,28 +70,30 @@ pub(super) struct AsPage(pub(super) Option<Language>);
 /// Replaces the JSON body of an error with a page, if the request was for one.
 pub(crate) async fn render(State(app): State<App>, http_request: Request, next: Next) -> Response {
     let (parts, body) = http_request.into_parts();
-    let mut head = parts.clone();
+    let mut request_parts = parts.clone();
     let mut response = next.run(Request::from_parts(parts, body)).await;
 
-    let language = response.extensions().get::<AsPage>().map(|AsPage(language)| *language);
-    if language.is_none() && !is_for_page(&head) {
+    let page_marker = response.extensions().get::<AsPage>().copied();
+    if page_marker.is_none() && !is_for_page(&request_parts) {
         return response;
     }
     let Some(error) = response.extensions_mut().remove::<ApiError>() else { return response };
 
-    let Ok(mut request) = PageRequest::from_request_parts(&mut head, &app).await;
-    request.language = language.flatten().unwrap_or(request.language);
-    let request_id = head.headers.get("x-request-id").and_then(|id| id.to_str().ok());
+    let Ok(mut request) = PageRequest::from_request_parts(&mut request_parts, &app).await;
+    if let Some(AsPage(Some(language))) = page_marker {
+        request.language = language;
+    }
+    let request_id = request_parts.headers.get("x-request-id").and_then(|id| id.to_str().ok());
     let is_staff = admin::csrf_token_of(&app, &request.headers).is_some();
     let failure = Failure {
         error,
         language: request.language,
-        uri: head.uri.clone(),
-        can_repeat: head.method.is_safe(),
+        uri: request_parts.uri.clone(),
+        can_repeat: request_parts.method.is_safe(),
         request_id: request_id.map(str::to_owned),
     };
 
-    let page = Box::pin(page(app, &request, failure, is_staff)).await;
+    let page = Box::pin(render_error_page(app, &request, failure, is_staff)).await;
     *response.body_mut() = Body::from(visible(page.into_string()));
     response.headers_mut().remove(CONTENT_LENGTH);
     mark_as_html(&mut response);
@@ -102,7 +104,7 @@ pub(crate) async fn render(State(app): State<App>, http_request: Request, next: 
 pub(crate) fn above_form(language: Language, error: &ApiError) -> Html {
     let error = error.clone();
     let uri = Uri::default();
-    Failure { error, language, uri, can_repeat: false, request_id: None }.in_short()
+    Failure { error, language, uri, can_repeat: false, request_id: None }.summary()
 }
 
 /// Returns whether a request is for an admin page, or is a browser's visit to a public page or to
@@ -115,7 +117,12 @@ fn is_for_page(http_request: &Parts) -> bool {
     is_admin_path(path) || (is_public && prefers_html)
 }
 
-async fn page(app: App, request: &PageRequest, failure: Failure, is_staff: bool) -> Html {
+async fn render_error_page(
+    app: App,
+    request: &PageRequest,
+    failure: Failure,
+    is_staff: bool,
+) -> Html {
     let kind = failure.error.kind;
     let masthead = match kind {
         Kind::WrongHost => Masthead::from(request.language),
@@ -132,8 +139,9 @@ async fn page(app: App, request: &PageRequest, failure: Failure, is_staff: bool)
         let context = RequestContext { client, limits: Arc::clone(&app.limits) };
         let masthead = masthead.clone();
         let failure = failure.clone();
-        let framed = context.serve(blocking(move || framed(&app, masthead, &failure, is_staff)));
-        if let Ok(page) = framed.await {
+        let rendering =
+            context.serve(blocking(move || render_with_index(&app, masthead, &failure, is_staff)));
+        if let Ok(page) = rendering.await {
             return page;
         }
     }
@@ -142,7 +150,7 @@ async fn page(app: App, request: &PageRequest, failure: Failure, is_staff: bool)
 }
 
 /// Renders the page with the facts that only the index has. Reads the disk.
-fn framed(
+fn render_with_index(
     app: &App,
     masthead: Masthead,
     failure: &Failure,
@@ -154,7 +162,7 @@ fn framed(
         _ => None,
     };
     let (title, main) = failure.content(withdrawn.as_ref());
-    Ok(frame.around(title, &html! {}, &main))
+    Ok(frame.in_layout(title, &html! {}, &main))
 }
 
 /// Finds the agency that withdrew `iri` at a certain time. A withdrawal replaces the description,
@@ -173,13 +181,16 @@ fn find_withdrawn(
             continue;
         }
 
-        let reads_trash = is_staff && agency == app.index.own();
-        let trash = if reads_trash { app.publisher.trash().ok() } else { None };
-        let files = trash.into_iter().flat_map(|trash| trash.files);
-        let title = files.filter(|file| file.dataset == Some(id)).find_map(|file| file.title);
+        let may_read_trash = is_staff && agency == app.index.own();
+        let title = if may_read_trash { title_in_trash(app, id) } else { None };
         let agency_name = app.index.profile(&agency)?.name;
-        let title = title.filter(|title| !title.trim().is_empty());
         return Ok(Some(WithdrawnEntry { agency, agency_name, title }));
     }
     Ok(None)
+}
+
+fn title_in_trash(app: &App, dataset: EntityId) -> Option<String> {
+    let files = app.publisher.trash().ok()?.files.into_iter();
+    let title = files.filter(|file| file.dataset == Some(dataset)).find_map(|file| file.title);
+    title.filter(|title| !title.trim().is_empty())
 }

@@ -39,8 +39,9 @@ impl FromRequestParts<App> for PageRequest {
 
     async fn from_request_parts(parts: &mut Parts, app: &App) -> Result<Self, Self::Rejection> {
         let mut query = parts.uri.query().unwrap_or_default().to_owned();
-        let lang = Parameters::read(&query).and_then(|mut parameters| parameters.one("lang"));
-        let lang = lang.ok().flatten();
+        let requested_language =
+            Parameters::read(&query).and_then(|mut parameters| parameters.one("lang"));
+        let requested_language = requested_language.ok().flatten();
 
         let mut here = parts.uri.path_and_query().map_or("/", |path| path.as_str()).to_owned();
         // Street tiles come from a third party, so a link from another site must not turn them on.
@@ -49,7 +50,7 @@ impl FromRequestParts<App> for PageRequest {
             here = format!("{}?{query}", parts.uri.path());
         }
         Ok(Self {
-            language: Language::choose(lang.as_deref(), &parts.headers),
+            language: Language::choose(requested_language.as_deref(), &parts.headers),
             here,
             query,
             headers: parts.headers.clone(),
@@ -61,7 +62,7 @@ impl FromRequestParts<App> for PageRequest {
 
 fn without_parameter(query: &str, name: &str) -> String {
     let is_other =
-        |pair: &&str| form_urlencoded::parse(pair.as_bytes()).all(|(own, _)| own != name);
+        |pair: &&str| form_urlencoded::parse(pair.as_bytes()).all(|(key, _)| key != name);
     query.split('&').filter(is_other).collect::<Vec<_>>().join("&")
 }
 
@@ -69,7 +70,7 @@ impl PageRequest {
     /// Removes a parameter from its query, and returns the value.
     pub(crate) fn take(&mut self, name: &str) -> Option<String> {
         let (_, value) =
-            form_urlencoded::parse(self.query.as_bytes()).find(|(own, _)| own == name)?;
+            form_urlencoded::parse(self.query.as_bytes()).find(|(key, _)| key == name)?;
         let value = value.into_owned();
         self.query = without_parameter(&self.query, name);
         let (path, _) = self.here.split_once('?').unwrap_or((&self.here, ""));
@@ -87,24 +88,24 @@ impl PageRequest {
 
     /// Parses the query string as a request for a table.
     pub(crate) fn table_request(&self) -> Result<TableRequest, ApiError> {
-        let mut question = TableRequest::read(&self.query)?;
-        question.take("lang");
-        Ok(question)
+        let mut table_request = TableRequest::read(&self.query)?;
+        table_request.take("lang");
+        Ok(table_request)
     }
 
     /// Renders a page on the blocking thread pool, with access to the index.
     pub(crate) async fn show(
         self,
         app: App,
-        make: impl FnOnce(&Index, &Frame) -> Result<Html, ApiError> + Send + 'static,
+        render: impl FnOnce(&Index, &Frame) -> Result<Html, ApiError> + Send + 'static,
     ) -> Response {
         let masthead = Masthead::from(&self);
-        let around = masthead.clone();
-        let shown = blocking(move || {
-            let frame = Frame::new(&app.index, around)?;
-            make(&app.index, &frame.with_sources(app.reporter().sources_status()))
+        let frame_masthead = masthead.clone();
+        let page = blocking(move || {
+            let frame = Frame::new(&app.index, frame_masthead)?;
+            render(&app.index, &frame.with_sources(app.reporter().sources_status()))
         });
-        respond(shown.await, masthead)
+        respond(page.await, masthead)
     }
 
     /// Like [`Self::show`], with a parsed parameter. If parsing failed, it responds with that
@@ -113,29 +114,31 @@ impl PageRequest {
         self,
         app: App,
         parsed: Result<T, ApiError>,
-        make: impl FnOnce(&Index, &Frame, T) -> Result<Html, ApiError> + Send + 'static,
+        render: impl FnOnce(&Index, &Frame, T) -> Result<Html, ApiError> + Send + 'static,
     ) -> Response {
-        self.show(app, move |index, frame| make(index, frame, parsed?)).await
+        self.show(app, move |index, frame| render(index, frame, parsed?)).await
     }
 
     /// Renders a page for the agency in the `agency` parameter, or for all agencies without it.
-    pub(crate) async fn show_of(
+    pub(crate) async fn show_for_agency(
         self,
         app: App,
-        make: impl FnOnce(&Index, &Frame, Option<&AgencyId>) -> Result<Html, ApiError> + Send + 'static,
+        render: impl FnOnce(&Index, &Frame, Option<&AgencyId>) -> Result<Html, ApiError>
+        + Send
+        + 'static,
     ) -> Response {
         let agency = self.parse(|parameters| parameters.one("agency"));
         self.show_parsed(app, agency, move |index, frame, agency| {
             let agency = agency.map(|name| index.agency_named(&name)).transpose()?;
-            make(index, frame, agency.as_ref())
+            render(index, frame, agency.as_ref())
         })
         .await
     }
 }
 
 /// Responds with a page. An error is marked so that [`error_page::render`] turns it into one.
-pub(crate) fn respond(shown: Result<Html, ApiError>, masthead: impl Into<Masthead>) -> Response {
-    match shown {
+pub(crate) fn respond(rendered: Result<Html, ApiError>, masthead: impl Into<Masthead>) -> Response {
+    match rendered {
         Ok(page) => {
             let mut response = visible(page.into_string()).into_response();
             mark_as_html(&mut response);

@@ -34,14 +34,14 @@ use crate::public::specification::Tab;
 use crate::public::specification::comparison::Comparison;
 use crate::public::table::picture::{Picture, Purpose};
 use crate::public::table::sheet::TableView;
-use crate::public::table::{Contents, cut, left_out_text};
+use crate::public::table::{Contents, left_out_text, truncate};
 use crate::table_page::{Opened, cached, cached_page, contents};
 
 /// The parameter with the heading of an embed.
 const TITLE: &str = "_title";
 
 #[derive(Clone, Copy)]
-enum Form {
+enum Output {
     Page,
     Embed,
     Svg,
@@ -56,26 +56,28 @@ pub(crate) fn routes() -> Router<App> {
         ("/specification/{id}", Some(Tab::Rows)),
         ("/specification/{id}/compare", Some(Tab::Comparison)),
     ] {
-        for (name, form) in [
-            ("quote", Form::Page),
-            ("embed", Form::Embed),
-            ("chart.svg", Form::Svg),
-            ("chart.png", Form::Png),
-            ("chart.csv", Form::Csv),
+        for (name, output) in [
+            ("quote", Output::Page),
+            ("embed", Output::Embed),
+            ("chart.svg", Output::Svg),
+            ("chart.png", Output::Png),
+            ("chart.csv", Output::Csv),
         ] {
             let handler = move |app, Segment(id), mut request| async move {
-                let title = take_title(&mut request, form);
-                let version = Version::of("figure").with(&title);
+                let title = take_title(&mut request, output);
+                let inputs = Version::of("figure").with(&title);
                 // The page's key is its URL.
-                if matches!(form, Form::Page) && !title.is_empty() {
+                if matches!(output, Output::Page) && !title.is_empty() {
                     request.here = format!("{}&{}", request.here, url::query([(TITLE, &*title)]));
                 }
 
                 let compute =
-                    move |app, id, request| Box::pin(serve(app, id, request, (tab, form), title));
-                match form {
-                    Form::Page => cached_page(app, id, tab, request, compute).await.into_response(),
-                    _ => cached(app, (id, tab), request, version, compute).await.into_response(),
+                    move |app, id, request| Box::pin(serve(app, id, request, (tab, output), title));
+                match output {
+                    Output::Page => {
+                        cached_page(app, id, tab, request, compute).await.into_response()
+                    }
+                    _ => cached(app, (id, tab), request, inputs, compute).await.into_response(),
                 }
             };
             router = router.route(&format!("{base}/{name}"), get(handler));
@@ -86,12 +88,13 @@ pub(crate) fn routes() -> Router<App> {
 
 /// Removes the title from a request. Anyone can write one, so it counts only in another site's frame, and
 /// not on a page that a visitor sees at this site's own address.
-fn take_title(request: &mut PageRequest, form: Form) -> String {
+fn take_title(request: &mut PageRequest, output: Output) -> String {
     let title = request.take(TITLE).unwrap_or_default();
-    let is_own_window = request.headers.get("sec-fetch-dest").is_some_and(|to| to == "document");
-    match form {
-        Form::Page => cut(&one_line(&title)),
-        Form::Embed if !is_own_window => cut(&one_line(&title)),
+    let is_own_window =
+        request.headers.get("sec-fetch-dest").is_some_and(|destination| destination == "document");
+    match output {
+        Output::Page => truncate(&one_line(&title)),
+        Output::Embed if !is_own_window => truncate(&one_line(&title)),
         _ => String::new(),
     }
 }
@@ -100,56 +103,70 @@ async fn serve(
     app: App,
     id: String,
     mut request: PageRequest,
-    (tab, form): (Option<Tab>, Form),
+    (tab, output): (Option<Tab>, Output),
     title: String,
 ) -> Result<Response, ApiError> {
     // Since release 0.2.0, this URL has given the chart of a table that also has a map.
-    if matches!((form, tab), (Form::Svg, None)) && request.table_request()?.take("_view").is_none()
-    {
+    let is_dataset_svg = matches!(output, Output::Svg) && tab.is_none();
+    if is_dataset_svg && request.table_request()?.take("_view").is_none() {
         request.query.push_str("&_view=chart");
     }
 
     let quoted = Box::pin(Quoted::new(&app, &id, tab, &mut request)).await;
-    let quoted = match form {
-        Form::Page => {
-            return Ok(respond(blocking(move || pages::quote(&quoted?, &title)).await, &request));
+    match output {
+        Output::Page => {
+            Ok(respond(blocking(move || pages::quote(&quoted?, &title)).await, &request))
         }
-        Form::Embed => {
-            let has_table = quoted.is_ok();
-            return Ok(match blocking(move || pages::embed(&quoted?, &title)).await {
-                Ok(page) => respond(Ok(page), &request),
-                Err(error) => with_status(
-                    respond(Ok(pages::missing(&request, &error, has_table)), &request),
-                    error.status(),
-                ),
-            });
+        Output::Embed => Ok(serve_embed(quoted, title, &request).await),
+        Output::Svg | Output::Png | Output::Csv => {
+            serve_file(quoted?, output, request.language).await
         }
-        Form::Svg | Form::Png | Form::Csv => quoted?,
-    };
+    }
+}
 
+/// Serves the embed, or else a page that explains in the frame why there is no figure.
+async fn serve_embed(
+    quoted: Result<Quoted, ApiError>,
+    title: String,
+    request: &PageRequest,
+) -> Response {
+    let has_table = quoted.is_ok();
+    match blocking(move || pages::embed(&quoted?, &title)).await {
+        Ok(page) => respond(Ok(page), request),
+        Err(error) => {
+            let page = pages::embed_without_figure(request, &error, has_table);
+            with_status(respond(Ok(page), request), error.status())
+        }
+    }
+}
+
+async fn serve_file(
+    quoted: Quoted,
+    output: Output,
+    language: Language,
+) -> Result<Response, ApiError> {
     let stem = quoted.sheet.table.download_stem();
-    let attached = |extension| attachment_disposition(&format!("{stem}.{extension}"));
-    let (media_type, disposition, body) = match form {
-        Form::Csv => {
-            let Some(rows) = quoted.figure()?.numbers(request.language) else {
+    let attachment = |extension| attachment_disposition(&format!("{stem}.{extension}"));
+    let (media_type, disposition, body) = match output {
+        Output::Csv => {
+            let Some(rows) = quoted.figure()?.numbers(language) else {
                 // The name of the file says if it is partial, as that of every figure does.
                 let extent = Extent::offered(quoted.sheet.table.is_partial());
                 let rows = quoted.sheet.download("csv", &[(ESCAPE_FORMULAS, "true")], extent);
                 return Ok(Redirect::temporary(&rows).into_response());
             };
             // A cross-table is opened in a spreadsheet, which expects the marks of its language.
-            let is_for_excel =
-                quoted.picture.is_cross_table() && request.language == Language::Swedish;
-            ("text/csv; charset=utf-8", attached("csv"), csv(&rows, is_for_excel).into())
+            let is_for_excel = quoted.picture.is_cross_table() && language == Language::Swedish;
+            ("text/csv; charset=utf-8", attachment("csv"), to_csv(&rows, is_for_excel).into())
         }
-        Form::Png => (
+        Output::Png => (
             "image/png",
-            attached("png").replacen("attachment", "inline", 1),
+            attachment("png").replacen("attachment", "inline", 1),
             png::of_svg(blocking(move || quoted.svg()).await?).await?,
         ),
         _ => (
             "image/svg+xml; charset=utf-8",
-            attached("svg"),
+            attachment("svg"),
             blocking(move || quoted.svg()).await?.into(),
         ),
     };
@@ -163,9 +180,9 @@ async fn serve(
     Ok((headers, body).into_response())
 }
 
-fn csv(rows: &[Vec<String>], is_for_excel: bool) -> String {
-    let (start, delimiter) = if is_for_excel { ("\u{feff}", ';') } else { ("", ',') };
-    let mut text = start.to_owned();
+fn to_csv(rows: &[Vec<String>], is_for_excel: bool) -> String {
+    let (byte_order_mark, delimiter) = if is_for_excel { ("\u{feff}", ';') } else { ("", ',') };
+    let mut text = byte_order_mark.to_owned();
     for row in rows {
         let fields: Vec<_> = row.iter().map(|cell| spreadsheet_field(cell, delimiter)).collect();
         text.push_str(&fields.join(&delimiter.to_string()));

@@ -26,7 +26,7 @@ use crate::public::table::picture::Purpose;
 
 /// Serves the list of specifications.
 pub(crate) async fn all(app: App, request: PageRequest) -> PageResult {
-    let after = after(&request)?;
+    let after = items_to_skip(&request)?;
     let campaigns =
         request.parse(|query| query.parsed("campaigns", "a number"))?.unwrap_or_default();
     Ok(request.show(app, move |index, frame| Ok(list::page(frame, index, after, campaigns)?)).await)
@@ -83,12 +83,13 @@ async fn show_comparison(app: App, id: String, mut request: PageRequest) -> Page
 
 /// Serves the coverage of a combined table.
 pub(crate) async fn coverage(app: App, id: PathId, request: PageRequest) -> Response {
-    let parsed = Box::pin(async { Ok((after(&request)?, app.combined(&id?.0).await?)) }).await;
+    let parsed =
+        Box::pin(async { Ok((items_to_skip(&request)?, app.combined(&id?.0).await?)) }).await;
     let today = Day::of(now());
-    let make = move |_: &Index, frame: &Frame, (after, source): (usize, Arc<CombinedTable>)| {
+    let render = move |_: &Index, frame: &Frame, (after, source): (usize, Arc<CombinedTable>)| {
         Ok(coverage::page(frame, &source, after, today))
     };
-    request.show_parsed(app, parsed, make).await.into_response()
+    request.show_parsed(app, parsed, render).await.into_response()
 }
 
 /// Serves the page about one dataset's part in a combined table.
@@ -101,23 +102,23 @@ pub(crate) async fn participant(
         let Segments(segments) = segments?;
         let [id, dataset] = segments.as_slice() else { return Err(not_joined()) };
         let dataset: EntityId = dataset.parse().map_err(|_| not_joined())?;
-        Ok((after(&request)?, dataset, app.combined(id).await?))
+        Ok((items_to_skip(&request)?, dataset, app.combined(id).await?))
     };
     let parsed = Box::pin(parsed).await;
-    let make = |_: &Index, frame: &Frame, parsed: (usize, EntityId, Arc<CombinedTable>)| {
+    let render = |_: &Index, frame: &Frame, parsed: (usize, EntityId, Arc<CombinedTable>)| {
         let (after, dataset, source) = parsed;
         participant::page(frame, &source, dataset, after).ok_or_else(not_joined)
     };
-    request.show_parsed(app, parsed, make).await.into_response()
+    request.show_parsed(app, parsed, render).await.into_response()
 }
 
 /// Serves the columns of a specification.
 pub(crate) async fn columns(app: App, id: PathId, request: PageRequest) -> Response {
-    let make = |index: &Index, frame: &Frame, Segment(id): Segment| {
+    let render = |index: &Index, frame: &Frame, Segment(id): Segment| {
         let specification = index.specification(&id)?;
         Ok(about::page(frame, &specification))
     };
-    request.show_parsed(app, id, make).await
+    request.show_parsed(app, id, render).await
 }
 
 fn not_joined() -> ApiError {
@@ -126,7 +127,7 @@ fn not_joined() -> ApiError {
 }
 
 /// Returns the number of items that a list skips.
-fn after(request: &PageRequest) -> Result<usize, ApiError> {
+fn items_to_skip(request: &PageRequest) -> Result<usize, ApiError> {
     let after = Parameters::read(&request.query)?.parsed("after", "a number of items to skip")?;
     Ok(after.unwrap_or(0))
 }

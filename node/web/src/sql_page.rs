@@ -34,17 +34,9 @@ pub(crate) async fn page(app: App, request: PageRequest) -> PageResult {
 
     // The redirect keeps `_add` and `_remove` out of the URL that is shared.
     if add.is_some() || remove.is_some() {
-        query.tables.retain(|name, _| Some(name) != remove.as_ref());
-        let mut added = take_query(&mut TableRequest::read(&add.unwrap_or_default())?);
-        query.tables.append(&mut added.tables);
-        if query.sql.trim().is_empty()
-            && let Some(name) = query.tables.keys().next()
-        {
-            query.sql = format!("SELECT *\nFROM {name}\nLIMIT 100");
-        }
-        return Ok(
-            Redirect::to(&link(PATH, &query, &[("lang", request.language.tag())])).into_response()
-        );
+        change_tables(&mut query, add.as_deref(), remove.as_ref())?;
+        let location = link(PATH, &query, &[("lang", request.language.tag())]);
+        return Ok(Redirect::to(&location).into_response());
     }
 
     let tables =
@@ -57,7 +49,8 @@ pub(crate) async fn page(app: App, request: PageRequest) -> PageResult {
         match Box::pin(app.run_sql(query.clone(), tables.clone())).await? {
             Ok(table) => {
                 let frame = frame.clone();
-                result = Some(blocking_query(move || view(&frame, table, parameters)).await?);
+                result =
+                    Some(blocking_query(move || result_view(&frame, table, parameters)).await?);
             }
             Err(refused) => error = Some(refused),
         }
@@ -68,13 +61,32 @@ pub(crate) async fn page(app: App, request: PageRequest) -> PageResult {
         let sources =
             tables.into_iter().map(|(name, table)| Ok((app.tables.source(&name, &table)?, table)));
         let tables = sources.collect::<Result<_, ApiError>>()?;
-        let found = find.map(|words| candidates(&app.index, &frame, &query, &words)).transpose()?;
+        let found =
+            find.map(|words| search_tables(&app.index, &frame, &query, &words)).transpose()?;
         Ok::<_, ApiError>(sql::page(&frame, &Editor { query, tables, error, result, found }))
     };
     Ok(with_status(respond(blocking(render).await, &request), status))
 }
 
-fn view(
+/// Removes a table by its name, and adds the tables in the query string `add`.
+fn change_tables(
+    query: &mut SqlQuery,
+    add: Option<&str>,
+    remove: Option<&String>,
+) -> Result<(), ApiError> {
+    query.tables.retain(|name, _| Some(name) != remove);
+    let mut added = take_query(&mut TableRequest::read(add.unwrap_or_default())?);
+    query.tables.append(&mut added.tables);
+
+    if query.sql.trim().is_empty()
+        && let Some(name) = query.tables.keys().next()
+    {
+        query.sql = format!("SELECT *\nFROM {name}\nLIMIT 100");
+    }
+    Ok(())
+}
+
+fn result_view(
     frame: &Frame,
     table: OpenTable,
     parameters: TableRequest,
@@ -94,7 +106,7 @@ fn view(
 }
 
 /// Searches for combined tables and for files with tables.
-fn candidates(
+fn search_tables(
     index: &Index,
     frame: &Frame,
     query: &SqlQuery,
@@ -118,14 +130,10 @@ fn candidates(
         let id = hit.id.to_string();
         let (title, _) = frame.title(&hit.title);
         let tables = files.iter().flat_map(|file| {
-            file.editions
-                .iter()
-                .take(1)
-                .flat_map(|edition| &edition.tables)
-                .enumerate()
-                .map(move |numbered| (file, numbered))
+            let latest_tables = file.editions.iter().take(1).flat_map(|edition| &edition.tables);
+            latest_tables.enumerate().map(move |(number, table)| (file, number, table))
         });
-        for (file, (number, table)) in tables.take(FOUND_MAX) {
+        for (file, number, table) in tables.take(FOUND_MAX) {
             let detail = format!("{}, {} {}", hit.publisher_name(), file.name, table.title);
             results.push(Candidate::new(
                 query,

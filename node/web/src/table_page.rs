@@ -8,7 +8,7 @@ use dela_core::query::DatasetName;
 use dela_core::tables::{DefaultChart, TableError, Tables, Target};
 use dela_http::app::App;
 use dela_http::error::ApiError;
-use dela_http::request::table::EDITION;
+use dela_http::request::table::{EDITION, TableRequest};
 use dela_http::request::{blocking, blocking_chart, blocking_query};
 use dela_http::response::conditional::Version;
 use dela_http::tables::cached::Subject;
@@ -31,7 +31,7 @@ use super::{PageRequest, respond};
 
 /// Serves the page of a table in a dataset's file.
 pub(crate) async fn table(app: App, id: PathId, request: PageRequest) -> PageResult {
-    cached_page(app, id?.0, None, request, show).await
+    cached_page(app, id?.0, None, request, show_table).await
 }
 
 /// Computes a figure once for each version of a dataset's table, or with `tab` of a combined table.
@@ -39,7 +39,7 @@ pub(super) async fn cached<F>(
     app: App,
     (id, tab): (String, Option<Tab>),
     request: PageRequest,
-    inputs: Version,
+    version: Version,
     compute: impl FnOnce(App, String, PageRequest) -> F,
 ) -> Response
 where
@@ -53,14 +53,14 @@ where
 
     // A combined table is cited with today's date.
     let today = tab.map_or_default(|_| Day::of(now()).to_string());
-    let inputs =
-        inputs.with(request.address.of(&request.here)).with(request.language.tag()).with(today);
+    let version =
+        version.with(request.address.of(&request.here)).with(request.language.tag()).with(today);
 
     let headers = request.headers.clone();
     let response = compute(app.clone(), id, request);
     Box::pin(app.once_per_version(
         subject,
-        inputs,
+        version,
         &headers,
         Box::pin(async { response.await.into_response() }),
     ))
@@ -78,15 +78,16 @@ pub(super) async fn cached_page<F>(
 where
     F: Future<Output: axum::response::IntoResponse> + Send + 'static,
 {
-    let frame = frame_of(&app, &request).await?.around("", &html! {}, &html! {});
+    let empty_page = frame_of(&app, &request).await?.in_layout("", &html! {}, &html! {});
     let index = app.index.clone();
-    let inputs =
-        blocking(move || Version::of("page").with(frame.into_string()).with_index_state(&index))
-            .await?;
-    Ok(Box::pin(cached(app, (id, tab), request, inputs, compute)).await)
+    let version = blocking(move || {
+        Version::of("page").with(empty_page.into_string()).with_index_state(&index)
+    })
+    .await?;
+    Ok(Box::pin(cached(app, (id, tab), request, version, compute)).await)
 }
 
-async fn show(app: App, id: String, mut request: PageRequest) -> PageResult {
+async fn show_table(app: App, id: String, mut request: PageRequest) -> PageResult {
     let Opened { sheet, frame, state, location } =
         Box::pin(Opened::new(&app, &id, None, &mut request)).await?;
     if let Some(location) = location {
@@ -124,32 +125,22 @@ impl Opened {
         tab: Option<Tab>,
         request: &mut PageRequest,
     ) -> Result<Self, ApiError> {
-        let mut question = request.table_request()?;
+        let mut table_request = request.table_request()?;
         let language = request.language;
-        let choice = Choice::take(&mut question);
-        let picked = Picked::take(&mut question);
-        let state = MapState::take(&mut question)?;
+        let grouping_form = Choice::take(&mut table_request);
+        let picker_form = Picked::take(&mut table_request);
+        let state = MapState::take(&mut table_request)?;
 
         let mut sheet = if let Some(tab) = tab {
-            let source = app.combined_if(id, &question.conditions()?).await?;
+            let source = app.combined_if(id, &table_request.conditions()?).await?;
             let path = tab.path(&source.specification);
-            blocking_query(move || TableView::of_combined(source, path, question, language)).await?
+            blocking_query(move || TableView::of_combined(source, path, table_request, language))
+                .await?
         } else {
             let dataset = id.parse::<DatasetName>()?;
-            // A visitor who turns the page stays on the edition, even if a newer one has arrived.
-            let pin = question.rest.iter().find(|(name, _)| name == table::PAGED_FROM);
-            let paged = pin.and_then(|(_, pin)| pin.split('-').next()?.parse::<FileId>().ok());
-            if let Some(paged) = paged {
-                let is_selected = matches!(
-                    app.select(dataset.clone(), &question, Tables::select).await?.target,
-                    Target::File(shared, _) if shared.edition.file == paged
-                );
-                if !is_selected {
-                    question.rest.push((EDITION.to_owned(), paged.to_string()));
-                }
-            }
-            let table = app.find_table(dataset, &question).await?;
-            blocking_query(move || TableView::of_dataset(table, question, language)).await?
+            pin_paged_edition(app, &dataset, &mut table_request).await?;
+            let table = app.find_table(dataset, &table_request).await?;
+            blocking_query(move || TableView::of_dataset(table, table_request, language)).await?
         };
 
         request.here = sheet.for_other_language(&request.here);
@@ -157,11 +148,31 @@ impl Opened {
         sheet.home = Home::of(&frame);
         sheet.has_streets = state.has_streets();
 
-        let location = choice
+        let location = grouping_form
             .map(|selection| selection.location(&frame, &sheet))
-            .or_else(|| picked.map(|selection| selection.location(&frame, &sheet)));
+            .or_else(|| picker_form.map(|selection| selection.location(&frame, &sheet)));
         Ok(Self { sheet, frame, state, location })
     }
+}
+
+/// Keeps a visitor who turns the page on the same edition, even if a newer one has arrived.
+async fn pin_paged_edition(
+    app: &App,
+    dataset: &DatasetName,
+    table_request: &mut TableRequest,
+) -> Result<(), ApiError> {
+    let pin = table_request.rest.iter().find(|(name, _)| name == table::PAGED_FROM);
+    let paged_file = pin.and_then(|(_, pin)| pin.split('-').next()?.parse::<FileId>().ok());
+    let Some(paged_file) = paged_file else { return Ok(()) };
+
+    let is_already_selected = matches!(
+        app.select(dataset.clone(), table_request, Tables::select).await?.target,
+        Target::File(shared, _) if shared.edition.file == paged_file
+    );
+    if !is_already_selected {
+        table_request.rest.push((EDITION.to_owned(), paged_file.to_string()));
+    }
+    Ok(())
 }
 
 /// Looks up the frame of a page.
@@ -185,24 +196,24 @@ pub(super) async fn contents(
 ) -> Result<Contents, ApiError> {
     let queried = Arc::clone(sheet);
     let mut contents = blocking_query(move || Contents::new(&queried, purpose)).await?;
-    let is_slow = !sheet.table.is_small()
-        && sheet.table.dataset().is_some()
-        && contents.listing.as_ref().is_ok_and(|listing| !listing.request.is_grouped());
+    let is_large_dataset = !sheet.table.is_small() && sheet.table.dataset().is_some();
+    let lists_rows = contents.listing.as_ref().is_ok_and(|listing| !listing.request.is_grouped());
+    let is_slow = is_large_dataset && lists_rows;
 
     let tables = app.tables.clone();
     let sheet = Arc::clone(sheet);
-    let is_newest = !sheet.question.is_fixed();
-    let draw = move || {
+    let is_newest = !sheet.table_request.is_fixed();
+    let add_picture = move || {
         if let Ok(listing) = &contents.listing {
-            let mut default = DefaultChart::Unknown;
+            let mut default_chart = DefaultChart::Unknown;
             if is_slow && has_default_chart(&sheet, &listing.request.query) {
-                default = tables.default_chart(&sheet.table, is_newest)?;
+                default_chart = tables.default_chart(&sheet.table, is_newest)?;
             }
-            contents.picture = Picture::new(&sheet, listing, state, default, purpose)?;
+            contents.picture = Picture::new(&sheet, listing, state, default_chart, purpose)?;
         }
         Ok::<_, TableError>(contents)
     };
-    if is_slow { blocking_chart(draw).await } else { blocking_query(draw).await }
+    if is_slow { blocking_chart(add_picture).await } else { blocking_query(add_picture).await }
 }
 
 /// Returns whether a page has the chart of all rows, which paging and sorting do not change.

@@ -28,7 +28,7 @@ use dela_protocol::note::NoteKind;
 use maud::{Html, html};
 
 use super::auth::{Fields, param, run_blocking};
-use super::field::{Fields as Form, Line};
+use super::field::{Fields as Form, Input};
 use super::layout::redirect;
 use super::mark_private;
 use crate::components::layout::Frame;
@@ -59,7 +59,7 @@ async fn form(app: App, request: PageRequest) -> Response {
         about: Some(about).filter(|about| !about.is_empty()).into_iter().collect(),
         language: request.language.tag().to_owned(),
     };
-    show(app, request, submission, None).await
+    show_form(app, request, submission, None).await
 }
 
 /// Validates a submission and stores it in the inbox.
@@ -67,45 +67,45 @@ async fn send(app: App, request: PageRequest, headers: HeaderMap, stream: Body) 
     let fields = Fields::read(&headers, stream).await?;
     let submission = read_submission(&fields, request.language);
     if let Some(fault) = validate(&submission) {
-        return Ok(show(app, request, submission, Some(fault)).await);
+        return Ok(show_form(app, request, submission, Some(fault)).await);
     }
 
     let inbox = app.inbox.clone();
     let index = app.index.clone();
-    let from = client_ip();
-    let sent = submission.clone();
-    let form = fields.one("form").to_owned();
+    let client = client_ip();
+    let to_store = submission.clone();
+    let form_proof = fields.value("form").to_owned();
     let received = run_blocking(move || {
         let inbox = inbox.ok_or_else(inbox_closed)?;
         // Subjects that are not in the index are dropped.
-        let about = sent.about.iter().filter_map(|about| index.subject_named(about).ok());
-        let sent = Submission { about: about.collect(), ..sent };
-        Ok(inbox.receive(sent, &form, from, now()))
+        let about = to_store.about.iter().filter_map(|about| index.subject_named(about).ok());
+        let to_store = Submission { about: about.collect(), ..to_store };
+        Ok(inbox.receive(to_store, &form_proof, client, now()))
     });
 
     let error = match received.await? {
-        Ok(id) => return redirect(request.language, &format!("/ask/{id}"), [], ""),
+        Ok(id) => return redirect(request.language, &format!("/ask/{id}"), []),
         Err(InboxError::Disk(error)) => return Err(ApiError::internal(&error).into()),
         Err(InboxError::TooMany) => msg::TOO_MANY,
         Err(InboxError::Full) => msg::FULL,
         Err(InboxError::Form) => msg::FORM,
     };
-    Ok(show(app, request, submission, Some(error)).await)
+    Ok(show_form(app, request, submission, Some(error)).await)
 }
 
 /// Shows the status of a submission. Anyone who knows its URL can see it.
 async fn answer(app: App, id: PathId, request: PageRequest) -> Response {
-    let found = id.and_then(|Segment(id)| {
-        let found = app.inbox.as_ref().and_then(|inbox| inbox.find(&id));
-        found.ok_or_else(|| ApiError::new(Kind::NotFound, "submission not found", HINT_PATHS))
+    let submission = id.and_then(|Segment(id)| {
+        let submission = app.inbox.as_ref().and_then(|inbox| inbox.find(&id));
+        submission.ok_or_else(|| ApiError::new(Kind::NotFound, "submission not found", HINT_PATHS))
     });
-    let response = request.show_parsed(app, found, |index, frame, received| {
+    let response = request.show_parsed(app, submission, |index, frame, received| {
         let note = match received.outcome {
             // It may have been withdrawn since.
             Some(Outcome::Published(id)) => index.note(&DatasetName::Id(id)).ok(),
             _ => None,
         };
-        Ok(outcome(frame, &received, note.as_ref()))
+        Ok(status_page(frame, &received, note.as_ref()))
     });
     mark_private(response.await)
 }
@@ -132,20 +132,15 @@ fn client_ip() -> IpAddr {
 }
 
 fn read_submission(fields: &Fields, language: Language) -> Submission {
-    let line = |name| one_line(fields.one(name));
-    let page = address_meant(&line("page"));
+    let single_line = |name| one_line(fields.value(name));
+    let page = address_meant(&single_line("page"));
     Submission {
-        kind: kind_named(fields.one("kind")),
-        title: line("title"),
-        text: fields.one("text").trim().replace('\r', ""),
-        creator: line("creator"),
+        kind: kind_named(fields.value("kind")),
+        title: single_line("title"),
+        text: fields.value("text").trim().replace('\r', ""),
+        creator: single_line("creator"),
         page: url::followable(&page).map_or_default(Cow::into_owned),
-        about: fields
-            .pairs()
-            .filter(|(name, _)| *name == "about")
-            .map(|(_, about)| about.to_owned())
-            .take(1)
-            .collect(),
+        about: Vec::from_iter(fields.sent("about").map(str::to_owned)),
         language: language.tag().to_owned(),
     }
 }
@@ -164,7 +159,7 @@ fn validate(submission: &Submission) -> Option<Words> {
 }
 
 /// Shows the form with the submitted values. With an `error`, the status is 422.
-async fn show(
+async fn show_form(
     app: App,
     request: PageRequest,
     submission: Submission,
@@ -179,9 +174,9 @@ async fn show(
         let subject_name = submission.about.first();
         let subject_iri = subject_name.and_then(|name| index.subject_named(name).ok());
         let about = subject_iri.map(|iri| index.subject_of(&iri)).transpose()?;
-        let dataset = others_dataset(index, frame, subject_name)?;
+        let dataset = foreign_dataset(index, frame, subject_name)?;
         let notice = dataset.map_or_default(|view| publisher_notice(frame, &view));
-        Ok(page(frame, &submission, (about.as_ref(), &notice), &proof, error))
+        Ok(form_page(frame, &submission, (about.as_ref(), &notice), &proof, error))
     });
 
     let response = mark_private(response.await);
@@ -189,7 +184,7 @@ async fn show(
 }
 
 /// Returns the dataset that a submission is about, unless it is this agency's own.
-fn others_dataset(
+fn foreign_dataset(
     index: &Index,
     frame: &Frame,
     name: Option<&String>,
@@ -209,7 +204,7 @@ fn others_dataset(
     Ok((!is_own && kind != DatasetKind::Note).then_some(view))
 }
 
-fn page(
+fn form_page(
     frame: &Frame,
     submission: &Submission,
     (about, notice): (Option<&Subject>, &Html),
@@ -232,20 +227,20 @@ fn page(
                     p { (frame.text(msg::ABOUT)) ": " (subject(frame, about)) }
                 }
                 (fields.radios("kind", msg::KIND, None, submission.kind.name(), &kinds))
-                (fields.line(Line::new("title", msg::LINE, &submission.title).hint(msg::LINE_HINT).required()))
-                (fields.area(Line::new("text", msg::TEXT, &submission.text).hint(msg::TEXT_HINT), 6))
-                (fields.line(Line::new("page", msg::PAGE, &submission.page).hint(msg::PAGE_HINT).kind("url")))
-                (fields.line(Line::new("creator", msg::CREATOR, &submission.creator).hint(msg::CREATOR_HINT)))
+                (fields.input(Input::new("title", msg::LINE, &submission.title).hint(msg::LINE_HINT).required()))
+                (fields.textarea(Input::new("text", msg::TEXT, &submission.text).hint(msg::TEXT_HINT), 6))
+                (fields.input(Input::new("page", msg::PAGE, &submission.page).hint(msg::PAGE_HINT).kind("url")))
+                (fields.input(Input::new("creator", msg::CREATOR, &submission.creator).hint(msg::CREATOR_HINT)))
                 p { button.button type="submit" { (frame.text(msg::SEND)) } }
             }
         }
     };
-    frame.around(frame.text(msg::TITLE), &html! {}, &main)
+    frame.in_layout(frame.text(msg::TITLE), &html! {}, &main)
 }
 
 /// Returns the page on which the sender checks for an answer. `note` is the message in its
 /// published form, unless that has been taken down.
-fn outcome(frame: &Frame, received: &Received, note: Option<&NoteView>) -> Html {
+fn status_page(frame: &Frame, received: &Received, note: Option<&NoteView>) -> Html {
     let event = if received.outcome.is_some() { msg::HANDLED } else { msg::RECEIVED };
 
     let main = html! {
@@ -278,5 +273,5 @@ fn outcome(frame: &Frame, received: &Received, note: Option<&NoteView>) -> Html 
     };
 
     let head = html! { meta name="robots" content="noindex"; };
-    frame.around(frame.text(msg::TITLE), &head, &main)
+    frame.in_layout(frame.text(msg::TITLE), &head, &main)
 }

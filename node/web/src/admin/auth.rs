@@ -72,16 +72,16 @@ impl SignedIn {
     }
 
     /// Returns a 403 page if the user lacks the role that the route requires.
-    fn lacks_role(&self, parts: &Parts) -> Option<Rejection> {
+    fn require_role(self, parts: &Parts) -> PageResult<Self> {
         let required = required_role(&parts.method, parts.uri.path());
         if self.holder.role >= required {
-            return None;
+            return Ok(self);
         }
         let text = match required {
             Role::Read | Role::Publish => sign_in::TAKES_PUBLISH,
             Role::Govern => sign_in::TAKES_GOVERN,
         };
-        Some(reject_with(self.language(), StatusCode::FORBIDDEN, sign_in::LACKS_ROLE, text))
+        Err(reject_with(self.language(), StatusCode::FORBIDDEN, sign_in::LACKS_ROLE, text))
     }
 
     pub(super) fn language(&self) -> Language {
@@ -97,11 +97,11 @@ impl SignedIn {
     pub(super) async fn show(
         self,
         app: App,
-        make: impl FnOnce(&Index, &AdminUi<'_>) -> Result<Html, ApiError> + Send + 'static,
+        render: impl FnOnce(&Index, &AdminUi<'_>) -> Result<Html, ApiError> + Send + 'static,
     ) -> Response {
         let Self { csrf_token, holder, request, .. } = self;
         let show = move |index: &Index, frame: &Frame| {
-            make(index, &AdminUi { frame, csrf_token: &csrf_token, holder: &holder })
+            render(index, &AdminUi { frame, csrf_token: &csrf_token, holder: &holder })
         };
         request.show(app, show).await
     }
@@ -121,10 +121,11 @@ impl FromRequestParts<App> for SignedIn {
     async fn from_request_parts(parts: &mut Parts, app: &App) -> PageResult<Self> {
         let here = parts.uri.path_and_query().map_or_default(ToString::to_string);
         match Self::find(parts, app).await {
-            Ok(signed) => signed.lacks_role(parts).map_or(Ok(signed), Err),
-            Err(request) if parts.method == Method::GET || parts.method == Method::HEAD => Err(
-                Rejection::with(redirect(request.language, "/share", [("to", here.as_str())], "")),
-            ),
+            Ok(signed) => signed.require_role(parts),
+            Err(request) if parts.method == Method::GET || parts.method == Method::HEAD => {
+                let to_sign_in = redirect(request.language, "/share", [("to", here.as_str())]);
+                Err(Rejection::with(to_sign_in))
+            }
             Err(request) => Err(signed_out(request.language)),
         }
     }
@@ -152,7 +153,7 @@ impl FromRequest<App> for Submitted {
         let (mut parts, stream) = request.into_parts();
         let signed = authorise_form(&mut parts, app).await?;
         let fields = Fields::read(&parts.headers, stream).await?;
-        if !signed.csrf_token.is(fields.one("secret")) {
+        if !signed.csrf_token.is(fields.value("secret")) {
             return Err(csrf_failure(signed.language()));
         }
         // The session may have been ended while the form was being sent.
@@ -160,11 +161,12 @@ impl FromRequest<App> for Submitted {
             return Err(signed_out(signed.language()));
         }
 
-        let names = ["id", "dataset", "motion", "agency"].map(|name| fields.one(name));
+        // The audit log names the subject of the form.
+        let names = ["id", "dataset", "motion", "agency"].map(|name| fields.value(name));
         if let Some(name) = names.into_iter().find(|name| !name.is_empty()) {
             signed.about.set_target(name);
         }
-        signed.about.read_fields(|name| fields.one(name));
+        signed.about.read_fields(|name| fields.value(name));
         signed.about.find_title(app).await;
         Ok(Self { signed, fields })
     }
@@ -173,11 +175,11 @@ impl FromRequest<App> for Submitted {
 /// Checks the origin, the session and the role of a submitted form. The caller must still check its
 /// CSRF token.
 pub(super) async fn authorise_form(parts: &mut Parts, app: &App) -> PageResult<SignedIn> {
-    let own = is_same_origin(parts, app).await;
+    let is_from_this_site = is_same_origin(parts, app).await;
     match SignedIn::find(parts, app).await {
-        Ok(signed) if own => signed.lacks_role(parts).map_or(Ok(signed), Err),
+        Ok(signed) if is_from_this_site => signed.require_role(parts),
         Ok(signed) => Err(csrf_failure(signed.language())),
-        Err(request) if own => Err(signed_out(request.language)),
+        Err(request) if is_from_this_site => Err(signed_out(request.language)),
         Err(request) => Err(csrf_failure(request.language)),
     }
 }
@@ -187,9 +189,9 @@ pub(super) async fn authorise_form(parts: &mut Parts, app: &App) -> PageResult<S
 pub(super) async fn begin_upload(app: &App, request: Request) -> PageResult<(SignedIn, Multipart)> {
     let (mut parts, stream) = request.into_parts();
     let signed = authorise_form(&mut parts, app).await?;
-    let csrf_failure = |_| csrf_failure(signed.language());
     let request = Request::from_parts(parts, stream);
-    let mut form = Multipart::from_request(request, app).await.map_err(csrf_failure)?;
+    let mut form =
+        Multipart::from_request(request, app).await.map_err(|_| csrf_failure(signed.language()))?;
     let secret = match form.next_field().await {
         Ok(Some(field)) if field.name() == Some("secret") => field.text().await.ok(),
         _ => None,
@@ -197,7 +199,7 @@ pub(super) async fn begin_upload(app: &App, request: Request) -> PageResult<(Sig
     if secret.is_some_and(|secret| signed.csrf_token.is(&secret)) {
         Ok((signed, form))
     } else {
-        Err(self::csrf_failure(signed.language()))
+        Err(csrf_failure(signed.language()))
     }
 }
 
@@ -223,7 +225,7 @@ impl Fields {
     }
 
     /// Returns the value of a field, or an empty string if it was not sent.
-    pub(super) fn one(&self, name: &str) -> &str {
+    pub(super) fn value(&self, name: &str) -> &str {
         self.sent(name).unwrap_or_default()
     }
 
@@ -234,7 +236,7 @@ impl Fields {
 
     /// Returns the value of a field, trimmed and cut to `chars_max` characters.
     pub(super) fn trimmed(&self, name: &str, chars_max: usize) -> String {
-        self.one(name).trim().chars().take(chars_max).collect()
+        self.value(name).trim().chars().take(chars_max).collect()
     }
 
     /// Returns every value of a field.

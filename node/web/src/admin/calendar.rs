@@ -73,7 +73,7 @@ pub(super) fn strip(ui: &AdminUi<'_>, calendar: &Calendar) -> Html {
     let periods = calendar.periods();
     let shown = &periods[periods.len().saturating_sub(SHOWN_MAX)..];
     // The row's label is a prefix of the ISO date: "2024-05" for days, and otherwise "2024".
-    let row_of = |period: &CalendarPeriod<'_>| {
+    let row_label = |period: &CalendarPeriod<'_>| {
         let [first, _] = period.days.iso_days();
         match calendar.length {
             PeriodLength::Year => String::new(),
@@ -81,14 +81,14 @@ pub(super) fn strip(ui: &AdminUi<'_>, calendar: &Calendar) -> Html {
             _ => format!("{first:.4}"),
         }
     };
-    let rows = shown.chunk_by(|one, next| row_of(one) == row_of(next)).rev();
+    let rows = shown.chunk_by(|one, next| row_label(one) == row_label(next)).rev();
 
     html! { div.calendar {
         @for row in rows {
-            @let start = row.first().map_or_default(row_of);
+            @let label = row.first().map_or_default(row_label);
             div {
-                @if !start.is_empty() { strong { (start) } }
-                ol { @for period in row { (cell(ui, period, &start)) } }
+                @if !label.is_empty() { strong { (label) } }
+                ol { @for period in row { (period_cell(ui, period, &label)) } }
             }
         }
         @if shown.len() < periods.len() { p.quiet { (ui.text(EARLIER)) } }
@@ -96,21 +96,24 @@ pub(super) fn strip(ui: &AdminUi<'_>, calendar: &Calendar) -> Html {
     } }
 }
 
-/// Shows a period and its state, leaving out the part of its label that `row` repeats.
-fn cell(ui: &AdminUi<'_>, period: &CalendarPeriod<'_>, row: &str) -> Html {
+/// Shows a period and its state, leaving out the part of its label that `row_label` repeats.
+fn period_cell(ui: &AdminUi<'_>, period: &CalendarPeriod<'_>, row_label: &str) -> Html {
     let label = period_label(period.days);
-    let start = if row.is_empty() { None } else { label.split('/').next() };
-    let within_row = start.and_then(|start| start.strip_prefix(row)?.strip_prefix('-'));
-    let short = within_row.unwrap_or(&label);
+    let first_day = label.split('/').next().unwrap_or_default();
+    let short_label =
+        match first_day.strip_prefix(row_label).and_then(|rest| rest.strip_prefix('-')) {
+            Some(within_row) if !row_label.is_empty() => within_row,
+            _ => &label,
+        };
 
     let files: Vec<&str> = period.parts.iter().map(|part| part.file.as_str()).collect();
     let is_whole = period.state == PeriodState::Whole;
     html! { li class=(period.state.name()) title=(files.join(", ")) {
-        (short) " " span.hidden[is_whole] { (ui.text(state_words(period.state))) }
+        (short_label) " " span.hidden[is_whole] { (ui.text(state_words(period.state))) }
     } }
 }
 
-fn form(ui: &AdminUi<'_>, table: &MultiFileTable, content: &Html) -> Html {
+fn table_form(ui: &AdminUi<'_>, table: &MultiFileTable, content: &Html) -> Html {
     ui.form(PATH, &[("dataset", &table.named.dataset), ("table", &table.name)], content)
 }
 
@@ -120,7 +123,7 @@ pub(super) fn question(ui: &AdminUi<'_>, table: &MultiFileTable, proposed: &Cale
         h2 { (ui.text(QUESTION)) }
         (strip(ui, proposed))
         p.hint { (ui.text(QUESTION_HINT)) }
-        (form(ui, table, &html! {
+        (table_form(ui, table, &html! {
             input type="hidden" name="length" value=(proposed.length.name());
             p.buttons {
                 (button(ui, "adds-up", ADDS_UP))
@@ -134,21 +137,21 @@ pub(super) fn question(ui: &AdminUi<'_>, table: &MultiFileTable, proposed: &Cale
 /// Offers to change the length and kind of a table's periods, and the period of one file.
 pub(super) fn forms(ui: &AdminUi<'_>, table: &MultiFileTable, number: usize) -> Html {
     let calendar = table.calendar.as_ref();
-    let id = |name: &str| format!("{name}-{number}");
+    let element_id = |name: &str| format!("{name}-{number}");
     let checkbox = |name: &str, label: Words, is_checked: bool| {
         html! { div.choice {
-            input id=(id(name)) type="checkbox" name=(name) value="yes" checked[is_checked];
-            label for=(id(name)) { (ui.text(label)) }
+            input id=(element_id(name)) type="checkbox" name=(name) value="yes" checked[is_checked];
+            label for=(element_id(name)) { (ui.text(label)) }
         } }
     };
 
     html! {
         h3 { (ui.text(TITLE)) }
         @if let Some(calendar) = calendar { (strip(ui, calendar)) }
-        (form(ui, table, &html! {
+        (table_form(ui, table, &html! {
             div.field {
-                label for=(id("length")) { (ui.text(LENGTH)) }
-                select id=(id("length")) name="length" {
+                label for=(element_id("length")) { (ui.text(LENGTH)) }
+                select id=(element_id("length")) name="length" {
                     option value=(NO_PERIODS) { (ui.text(NO_LENGTH)) }
                     @for length in PeriodLength::ALL {
                         @let is_chosen = calendar.is_some_and(|calendar| calendar.length == length);
@@ -160,17 +163,17 @@ pub(super) fn forms(ui: &AdminUi<'_>, table: &MultiFileTable, number: usize) -> 
             p { (button(ui, "periods", SAVE)) }
         }))
         h3 { (ui.text(CORRECT)) }
-        (form(ui, table, &html! {
+        (table_form(ui, table, &html! {
             div.field {
-                label for=(id("part")) { (ui.text(FILE)) }
-                select id=(id("part")) name="part" required {
+                label for=(element_id("part")) { (ui.text(FILE)) }
+                select id=(element_id("part")) name="part" required {
                     option value="" {}
                     @for file in table.files.iter().rev() { option { (file) } }
                 }
             }
             div.field {
-                label for=(id("period")) { (ui.text(PERIOD)) }
-                input id=(id("period")) type="text" name="period";
+                label for=(element_id("period")) { (ui.text(PERIOD)) }
+                input id=(element_id("period")) type="text" name="period";
             }
             (checkbox("whole", IS_WHOLE, false))
             p { (button(ui, "period", SAVE)) }
@@ -180,16 +183,16 @@ pub(super) fn forms(ui: &AdminUi<'_>, table: &MultiFileTable, number: usize) -> 
 
 /// Adds the answer in one of these forms to a change. Returns `false` for any other form.
 pub(super) fn read_answer(fields: &Fields, change: &mut TableChange) -> bool {
-    let action = fields.one("do");
+    let action = fields.value("do");
     match action {
         "no-periods" => change.periods = Some(NO_PERIODS.to_owned()),
         "adds-up" | "snapshots" | "periods" => {
-            change.periods = Some(fields.one("length").to_owned());
+            change.periods = Some(fields.value("length").to_owned());
             change.snapshots = Some(action == "snapshots" || fields.sent("alone").is_some());
         }
         "period" => {
-            let file = fields.one("part").to_owned();
-            let period = fields.one("period").trim();
+            let file = fields.value("part").to_owned();
+            let period = fields.value("period").trim();
             if fields.sent("whole").is_some() {
                 change.whole.push(file.clone());
             }

@@ -24,7 +24,7 @@ use maud::{Html, html};
 
 use super::auth::{Fields, SignedIn, Submitted, run_blocking};
 use super::govern::{self, PATH, invite, join};
-use super::layout::redirect;
+use super::layout::{redirect, redirect_to_fragment};
 use super::{AdminUi, Language, TYPED_CHARS_MAX};
 use crate::i18n::language::Localised as _;
 use crate::i18n::{admin, council as msg, general};
@@ -60,8 +60,8 @@ enum Action {
 impl Action {
     /// Parses the fields of the form called `name`. An invalid field redirects back to the form.
     fn read(name: &str, fields: &Fields, language: Language) -> PageResult<Self> {
-        let invalid = |fault| Rejection::with(redirect(language, PATH, [("fault", fault)], ""));
-        let agency = fields.one("agency").to_owned();
+        let invalid = |fault| Rejection::with(redirect(language, PATH, [("fault", fault)]));
+        let agency = fields.value("agency").to_owned();
         let reason = fields.trimmed("reason", TYPED_CHARS_MAX);
 
         Ok(match name {
@@ -69,27 +69,27 @@ impl Action {
             "refuse" => Self::Motion(NewMotion::Refuse { agency, reason }),
             "suspend" => Self::Motion(NewMotion::Suspend { agency, reason }),
             "revoke" => {
-                let wanted = fields.one("records");
+                let wanted = fields.value("records");
                 let found = DISPOSITIONS.into_iter().find(|(key, _)| *key == wanted);
                 let (_, disposition) = found.ok_or_else(|| invalid("records"))?;
                 Self::Motion(NewMotion::Revoke { agency, disposition, successor: None, reason })
             }
             "quota" => {
-                let digits = fields.one("records").chars().filter(|c| !c.is_whitespace());
+                let digits = fields.value("records").chars().filter(|c| !c.is_whitespace());
                 let number: String = digits.collect();
                 let records_max = number.parse().map_err(|_| invalid("number"))?;
                 Self::Motion(NewMotion::Quota { agency, records_max, reason })
             }
             "amend" => Self::Motion(amendment(fields, reason)),
             "vote" => Self::Vote(NewVote {
-                motion: fields.one("motion").to_owned(),
-                is_for: fields.one("for") == "yes",
-                anyway: fields.one("anyway") == "yes",
+                motion: fields.value("motion").to_owned(),
+                is_for: fields.value("for") == "yes",
+                anyway: fields.value("anyway") == "yes",
             }),
             "key" => Self::Key,
-            "join" => Self::Join(fields.one("invitation").to_owned()),
+            "join" => Self::Join(fields.value("invitation").to_owned()),
             "resign" => Self::Resign,
-            "hide" => Self::Hide { names: names(fields.one("dataset")), reason },
+            "hide" => Self::Hide { names: possible_dataset_names(fields.value("dataset")), reason },
             _ => return Err(page_not_found().into()),
         })
     }
@@ -97,28 +97,41 @@ impl Action {
     /// Computes the action's impact without executing it.
     fn predict(&self, council: &Council) -> Result<Impact, CouncilError> {
         Ok(match self {
-            Self::Motion(new) => Impact::Voted(council.foresee_motion(new.clone(), now())?),
-            Self::Vote(new) => Impact::Voted(council.foresee_vote(new, now())?),
+            Self::Motion(proposal) => {
+                Impact::Voted(council.foresee_motion(proposal.clone(), now())?)
+            }
+            Self::Vote(proposal) => Impact::Voted(council.foresee_vote(proposal, now())?),
             Self::Key => Impact::Key(council.own_name()),
             Self::Join(text) => Impact::Moved(Invitation::parse(text)?, council.datasets_of_own()),
             Self::Resign => {
                 Impact::Resigned(council.foresee_resignation(NewResignation::default(), now())?)
             }
             Self::Hide { names, reason } => {
-                // The first name that can be hidden is used. If none can, the first error is returned.
-                let mut attempts = names.iter().map(|name| council.to_hide(name, reason, now()));
-                let unknown = || IndexError::BadName(String::new()).into();
-                let first = attempts.next().unwrap_or_else(|| Err(unknown()));
-                let entry = first.or_else(|error| attempts.find_map(Result::ok).ok_or(error))?;
-                Impact::Hidden(entry)
+                Impact::Hidden(first_hideable_entry(council, names, reason)?)
             }
         })
     }
 }
 
+/// Returns the entry of the first name that can be hidden. If none can, returns the first error.
+fn first_hideable_entry(
+    council: &Council,
+    names: &[DatasetName],
+    reason: &str,
+) -> Result<HiddenEntry, CouncilError> {
+    let mut first_error = None;
+    for name in names {
+        match council.to_hide(name, reason, now()) {
+            Ok(entry) => return Ok(entry),
+            Err(error) => first_error = first_error.or(Some(error)),
+        }
+    }
+    Err(first_error.unwrap_or_else(|| IndexError::BadName(String::new()).into()))
+}
+
 /// Returns the dataset names that a text may stand for: an id, an IRI, or the id in the URL of a
 /// dataset's page on any node.
-fn names(text: &str) -> Vec<DatasetName> {
+fn possible_dataset_names(text: &str) -> Vec<DatasetName> {
     let text = text.trim();
     let of_page = text.rsplit_once("/dataset/").map(|(_, rest)| rest);
     let of_page = of_page.and_then(|rest| rest.split(['?', '#', '.', '/']).next());
@@ -130,13 +143,13 @@ fn amendment(fields: &Fields, reason: String) -> NewMotion {
     let seats = fields.pairs().filter(|(name, _)| *name == "seat");
     NewMotion::Amend {
         seats: Some(seats.map(|(_, id)| id.to_owned()).collect()),
-        name: Some(fields.one("name").trim().to_owned()),
-        purpose: Some(fields.one("purpose").trim().to_owned()),
+        name: Some(fields.value("name").trim().to_owned()),
+        purpose: Some(fields.value("purpose").trim().to_owned()),
         admit: None,
         revoke: None,
         amend: None,
         guests_read: None,
-        anyway: fields.one("anyway") == "yes",
+        anyway: fields.value("anyway") == "yes",
         reason,
     }
 }
@@ -157,7 +170,7 @@ enum Impact {
 impl Impact {
     /// Returns the name that the user must type to confirm: that of the agency which suffers an
     /// irreversible loss.
-    fn typed(&self) -> Option<&str> {
+    fn name_to_type(&self) -> Option<&str> {
         match self {
             Self::Voted(voted) => voted.foresight.as_ref()?.loses.as_deref(),
             Self::Key(name) => Some(name),
@@ -174,29 +187,36 @@ pub(super) async fn ask(app: App, id: PathId, signed: SignedIn) -> PageResult {
     let council = app.council()?;
     let action = Action::read(&name, &fields, signed.language())?;
     let signed = match &action {
-        Action::Join(text) => join::accept(&app, signed, text).await?.0,
+        Action::Join(invitation) => {
+            let (signed, _) = join::accept(&app, signed, invitation).await?;
+            signed
+        }
         _ => signed,
     };
 
     let predictor = council.clone();
-    let impact =
-        match run_blocking(move || Ok(action.predict(&predictor).map_err(ApiError::from))).await? {
-            // The forms with a reason have fields to correct.
-            Err(error) if error.status().is_client_error() && fields.sent("reason").is_some() => {
-                return Ok(govern::refused(app, signed, council, (name, fields), error).await);
-            }
-            impact => impact?,
-        };
+    let predict = move || Ok(action.predict(&predictor).map_err(ApiError::from));
+    let impact = match run_blocking(predict).await? {
+        // The forms with a reason have fields to correct.
+        Err(error) if error.status().is_client_error() && fields.sent("reason").is_some() => {
+            return Ok(govern::refused(app, signed, council, (name, fields), error).await);
+        }
+        impact => impact?,
+    };
 
     let node = app.clone();
-    let make = move |_: &_, ui: &AdminUi<'_>| {
-        let before = council.report().charter;
+    let render = move |_: &_, ui: &AdminUi<'_>| {
+        let current_charter = council.report().charter;
         let mut preview = match &impact {
-            Impact::Moved(to, _) if council.way_back().is_some_and(|back| back == *to) => Preview {
-                title: format!("{}?", ui.text(msg::MOVE_BACK)),
-                text: html! { p { (ui.text(msg::MOVE_BACK_TEXT)) } },
-            },
-            _ => explain(ui, &node, &impact, before.as_ref()),
+            Impact::Moved(destination, _)
+                if council.way_back().is_some_and(|previous| previous == *destination) =>
+            {
+                Preview {
+                    title: format!("{}?", ui.text(msg::MOVE_BACK)),
+                    text: html! { p { (ui.text(msg::MOVE_BACK_TEXT)) } },
+                }
+            }
+            _ => explain(ui, &node, &impact, current_charter.as_ref()),
         };
 
         let warnings = match &impact {
@@ -212,7 +232,7 @@ pub(super) async fn ask(app: App, id: PathId, signed: SignedIn) -> PageResult {
         };
         Ok(page(ui, &name, &fields, &preview, &impact))
     };
-    Ok(signed.show(app, make).await)
+    Ok(signed.show(app, render).await)
 }
 
 /// Executes a confirmed action.
@@ -231,39 +251,38 @@ pub(super) async fn execute(
     }
 
     // Some actions cannot be undone, and the user confirms those by typing a name.
-    let wanted = action.clone();
+    let predicted_action = action.clone();
     let predictor = council.clone();
-    let impact = run_blocking(move || Ok(wanted.predict(&predictor)?)).await?;
-    if impact.typed().is_some_and(|name| !is_typed(name, fields.one("typed"))) {
+    let impact = run_blocking(move || Ok(predicted_action.predict(&predictor)?)).await?;
+    if impact.name_to_type().is_some_and(|name| !is_typed(name, fields.value("typed"))) {
         let parameters = fields.pairs().filter(|(name, _)| !PAGE_FIELDS.contains(name));
         return redirect(
             language,
             &format!("{PATH}/{name}"),
             parameters.chain([("fault", "typed")]),
-            "",
         );
     }
 
     if let Impact::Hidden(entry) = impact {
         council.hide(entry).await?;
-        return redirect(language, PATH, [("done", "hidden")], "hidden");
+        return redirect_to_fragment(language, PATH, [("done", "hidden")], "hidden");
     }
 
     // The next page reports the result by `done`: a motion's id, or the key of a fixed message.
     let done = match action {
-        Action::Motion(new) => of_motion(&council.move_motion(new, now()).await?),
-        Action::Vote(new) => of_motion(&council.vote(new, now()).await?),
+        Action::Motion(proposal) => done_parameter(&council.move_motion(proposal, now()).await?),
+        Action::Vote(proposal) => done_parameter(&council.vote(proposal, now()).await?),
         Action::Key => council.rotate(NewKey::default(), now()).await.map(|_| "key".to_owned())?,
         Action::Resign => {
             council.resign(NewResignation::default(), now()).await.map(|_| "resigned".to_owned())?
         }
-        Action::Hide { .. } | Action::Join(_) => return redirect(language, PATH, [], ""),
+        Action::Hide { .. } | Action::Join(_) => return redirect(language, PATH, []),
     };
-    redirect(language, PATH, [("done", done.as_str())], "")
+    redirect(language, PATH, [("done", done.as_str())])
 }
 
 /// Returns the `done` parameter for a vote: the motion's id, or `charter` for a founding signature.
-fn of_motion(voted: &Voted) -> String {
+fn done_parameter(voted: &Voted) -> String {
     voted.motion.as_ref().map_or_else(|| "charter".to_owned(), |motion| motion.id.to_string())
 }
 
@@ -274,14 +293,14 @@ struct Preview {
 }
 
 fn page(ui: &AdminUi<'_>, name: &str, fields: &Fields, preview: &Preview, impact: &Impact) -> Html {
-    let is_wrong = fields.one("fault") == "typed";
+    let is_wrong = fields.value("fault") == "typed";
     let parameters = fields.pairs().filter(|(name, _)| !PAGE_FIELDS.contains(name));
     let main = html! {
         h1 { (preview.title) }
         (preview.text)
         (ui.form(&format!("{PATH}/{name}"), &[], &html! {
             @for (name, value) in parameters { input type="hidden" name=(name) value=(value); }
-            @if let Some(name_to_type) = impact.typed() {
+            @if let Some(name_to_type) = impact.name_to_type() {
                 p.warning role="note" { "⚠ " (ui.text(msg::NOT_UNDONE)) }
                 div.field {
                     label for="typed" { (ui.text(msg::TYPE_NAME)) " " strong { (name_to_type) } }
@@ -299,7 +318,7 @@ fn page(ui: &AdminUi<'_>, name: &str, fields: &Fields, preview: &Preview, impact
             }
         }))
     };
-    ui.around(&preview.title, PATH, &main)
+    ui.in_layout(&preview.title, PATH, &main)
 }
 
 /// Returns the title and text that describe an action's impact. An amendment is compared with the
@@ -309,7 +328,7 @@ fn explain(ui: &AdminUi<'_>, app: &App, impact: &Impact, before: Option<&Charter
     match impact {
         Impact::Voted(Voted { motion: Some(motion), foresight, .. }) => Preview {
             title: format!("{} {}?", text(motion_name(motion.kind)), motion.name),
-            text: of_vote(ui, motion, foresight.as_ref(), before),
+            text: motion_explanation(ui, motion, foresight.as_ref(), before),
         },
         Impact::Voted(voted) => Preview {
             title: format!("{}?", text(msg::SIGN)),
@@ -329,9 +348,10 @@ fn explain(ui: &AdminUi<'_>, app: &App, impact: &Impact, before: Option<&Charter
             title: format!("{}?", text(msg::ROTATE)),
             text: html! { p { (text(msg::KEY_TEXT)) } },
         },
-        Impact::Resigned(resigned) => {
-            Preview { title: format!("{}?", text(msg::RESIGN)), text: of_resignation(ui, resigned) }
-        }
+        Impact::Resigned(resigned) => Preview {
+            title: format!("{}?", text(msg::RESIGN)),
+            text: resignation_explanation(ui, resigned),
+        },
         Impact::Moved(invitation, datasets) => Preview {
             title: match invitation.name.as_str() {
                 "" => format!("{}?", text(msg::ELSEWHERE)),
@@ -346,7 +366,7 @@ fn explain(ui: &AdminUi<'_>, app: &App, impact: &Impact, before: Option<&Charter
                 p { (text(msg::ELSEWHERE_TEXT)) }
                 dl {
                     (ui.frame.fact(general::FEDERATION_NAME, &invitation.name))
-                    (count(ui, msg::DATASETS_ALONG, *datasets))
+                    (count_fact(ui, msg::DATASETS_ALONG, *datasets))
                 }
                 details.checkers {
                     summary { (ui.text(general::TECHNICAL)) }
@@ -358,13 +378,13 @@ fn explain(ui: &AdminUi<'_>, app: &App, impact: &Impact, before: Option<&Charter
 }
 
 /// Explains how a resignation affects the agency's datasets and its council seat.
-fn of_resignation(ui: &AdminUi<'_>, resigned: &Resignation) -> Html {
+fn resignation_explanation(ui: &AdminUi<'_>, resigned: &Resignation) -> Html {
     html! {
         p { (ui.text(msg::RESIGN_MEANS)) }
         dl {
             dt { (ui.text(general::AGENCY)) }
             dd { strong { (resigned.name) } " " code { (resigned.agency.short()) } }
-            (count(ui, msg::DATASETS_GO, resigned.datasets))
+            (count_fact(ui, msg::DATASETS_GO, resigned.datasets))
             (ui.frame.fact(msg::WHO_DECIDES, ui.text(msg::AT_ONCE)))
         }
         @if let Some(amendment) = &resigned.amendment {
@@ -381,13 +401,13 @@ pub(super) fn named(entry: &HiddenEntry) -> &str {
 }
 
 /// Explains a motion's effect, who is affected and who decides.
-fn of_vote(
+fn motion_explanation(
     ui: &AdminUi<'_>,
     motion: &MotionView,
     foresight: Option<&Foresight>,
     before: Option<&CharterView>,
 ) -> Html {
-    let (means, datasets) = match (motion.kind, motion.disposition) {
+    let (explanation, datasets_label) = match (motion.kind, motion.disposition) {
         (MotionKind::Admit, _) => (msg::ADMIT_MEANS, None),
         (MotionKind::Refuse, _) => (msg::REFUSE_MEANS, None),
         (MotionKind::Suspend, _) => (msg::SUSPEND_MEANS, Some(msg::DATASETS_STAY)),
@@ -401,29 +421,28 @@ fn of_vote(
         (MotionKind::Quota, _) => (msg::QUOTA_MEANS, Some(msg::DATASETS_NOW)),
         (MotionKind::Amend, _) => (msg::AMEND_MEANS, None),
     };
-    let charters = motion.charter.as_ref().zip(before);
 
     html! {
-        p { (ui.text(means)) }
+        p { (ui.text(explanation)) }
         dl {
             @if let Some(agency) = motion.agency {
                 dt { (ui.text(general::AGENCY)) }
                 dd { strong { (motion.name) } " " code { (agency.short()) } }
             }
             @if let Some(records) = motion.records_max {
-                (count(ui, msg::MOST_RECORDS, Some(records)))
+                (count_fact(ui, msg::MOST_RECORDS, Some(records)))
             }
-            @if let Some(label) = datasets {
-                (count(ui, label, foresight.and_then(|known| known.datasets)))
+            @if let Some(label) = datasets_label {
+                (count_fact(ui, label, foresight.and_then(|known| known.datasets)))
             }
-            @if let Some((after, before)) = charters { (changes(ui, before, after)) }
-            (ui.frame.fact(msg::WHO_DECIDES, deciding(ui, motion)))
+            @if let (Some(before), Some(after)) = (before, &motion.charter) { (charter_differences(ui, before, after)) }
+            (ui.frame.fact(msg::WHO_DECIDES, who_decides(ui, motion)))
         }
         @if !motion.ends.is_empty() { (shown::ends(ui.frame, &motion.ends)) }
     }
 }
 
-fn count(ui: &AdminUi<'_>, label: Words, count: Option<u64>) -> Html {
+fn count_fact(ui: &AdminUi<'_>, label: Words, count: Option<u64>) -> Html {
     html! {
         dt { (ui.text(label)) }
         dd {
@@ -436,7 +455,7 @@ fn count(ui: &AdminUi<'_>, label: Words, count: Option<u64>) -> Html {
 }
 
 /// States whether this vote passes the motion, or else who has yet to vote.
-fn deciding(ui: &AdminUi<'_>, motion: &MotionView) -> Html {
+fn who_decides(ui: &AdminUi<'_>, motion: &MotionView) -> Html {
     html! {
         @if motion.progress == MotionProgress::Passed { (ui.text(msg::AT_ONCE)) }
         @else { (shown::awaited(ui.frame, motion)) }
@@ -444,7 +463,7 @@ fn deciding(ui: &AdminUi<'_>, motion: &MotionView) -> Html {
 }
 
 /// Lists the differences between two charters.
-fn changes(ui: &AdminUi<'_>, before: &CharterView, after: &CharterView) -> Html {
+fn charter_differences(ui: &AdminUi<'_>, before: &CharterView, after: &CharterView) -> Html {
     let seats_added = |from: &CharterView, to: &CharterView| {
         let had_seat = |agency| from.seats.iter().any(|seat| seat.agency == agency);
         let added = to.seats.iter().filter(|seat| !had_seat(seat.agency));
@@ -480,9 +499,12 @@ mod tests {
     #[test]
     fn typed_text_names_a_dataset_by_its_id_or_iri() {
         let id = "ab".repeat(16);
-        assert_eq!(names(&format!(" {id} ")), [DatasetName::Id(id.parse().unwrap())]);
-        assert_eq!(names("urn:x"), [DatasetName::Iri("urn:x".to_owned())]);
-        assert!(names("cyklar").is_empty());
+        assert_eq!(
+            possible_dataset_names(&format!(" {id} ")),
+            [DatasetName::Id(id.parse().unwrap())]
+        );
+        assert_eq!(possible_dataset_names("urn:x"), [DatasetName::Iri("urn:x".to_owned())]);
+        assert!(possible_dataset_names("cyklar").is_empty());
     }
 
     #[test]
@@ -491,7 +513,7 @@ mod tests {
         for suffix in ["", "?lang=sv", ".ttl", "#main"] {
             let url = format!("https://nod.example/dataset/{id}{suffix}");
             let expected = [DatasetName::Iri(url.clone()), DatasetName::Id(id.parse().unwrap())];
-            assert_eq!(names(&url), expected);
+            assert_eq!(possible_dataset_names(&url), expected);
         }
     }
 }

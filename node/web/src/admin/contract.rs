@@ -58,21 +58,10 @@ async fn show(app: App, signed: SignedIn) -> PageResult {
     let is_saved = signed.param("done") == "saved";
     let publisher = app.publisher.clone();
 
-    let page = move |_: &Index, ui: &AdminUi<'_>| -> Result<Html, ApiError> {
+    let render = move |_: &Index, ui: &AdminUi<'_>| -> Result<Html, ApiError> {
         let terms = publisher.review().contract_terms(dataset, &name)?;
         let title = format!("{} {name}", ui.text(NAME));
         let back = ui.path_with(files::PATH, [("dataset", dataset.to_string().as_str())]);
-
-        let choice = |term: &ContractTerm| {
-            let rule = term.rule.name();
-            html! { div.choice {
-                input id={ "rule-" (rule) } type="checkbox" name=(rule) value="yes" checked[!term.is_relaxed];
-                label for={ "rule-" (rule) } {
-                    (in_language(&term.text, language))
-                    @if term.is_relaxed_by_guard { " " strong { (ui.text(BY_GUARD)) } }
-                }
-            } }
-        };
 
         let main = html! {
             p.by { a href=(back) { (publisher.dataset_title(dataset)) } }
@@ -81,24 +70,37 @@ async fn show(app: App, signed: SignedIn) -> PageResult {
             @if terms.is_empty() { p { (ui.text(NO_TABLE)) } } @else {
                 p { (ui.text(ABOUT)) }
                 (ui.form(PATH, &[("dataset", &dataset), ("name", &name)], &html! {
-                    fieldset { legend { (ui.text(RULES)) } @for term in &terms { (choice(term)) } }
+                    fieldset { legend { (ui.text(RULES)) } @for term in &terms { (rule_checkbox(ui, term)) } }
                     p { button.button type="submit" { (ui.text(SAVE)) } }
                 }))
             }
         };
-        Ok(ui.around(&title, "/share/datasets", &main))
+        Ok(ui.in_layout(&title, "/share/datasets", &main))
     };
-    Ok(signed.show(app, page).await)
+    Ok(signed.show(app, render).await)
+}
+
+fn rule_checkbox(ui: &AdminUi<'_>, term: &ContractTerm) -> Html {
+    let rule = term.rule.name();
+    html! {
+        div.choice {
+            input id={ "rule-" (rule) } type="checkbox" name=(rule) value="yes" checked[!term.is_relaxed];
+            label for={ "rule-" (rule) } {
+                (in_language(&term.text, ui.language()))
+                @if term.is_relaxed_by_guard { " " strong { (ui.text(BY_GUARD)) } }
+            }
+        }
+    }
 }
 
 async fn save(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let language = signed.language();
-    let dataset = fields.one("dataset");
-    let name = fields.one("name");
+    let dataset = fields.value("dataset");
+    let name = fields.value("name");
     let id = own_dataset(&app, dataset, language).await?;
 
     let rules = Rule::ALL.iter().map(|rule| rule.name().to_owned());
-    let (enforce, relax): (Vec<_>, Vec<_>) = rules.partition(|rule| fields.one(rule) == "yes");
+    let (enforce, relax): (Vec<_>, Vec<_>) = rules.partition(|rule| fields.value(rule) == "yes");
     app.publisher.change_contract(id, vec![name.to_owned()], &relax, &enforce).await?;
-    redirect(language, PATH, [("dataset", dataset), ("name", name), ("done", "saved")], "")
+    redirect(language, PATH, [("dataset", dataset), ("name", name), ("done", "saved")])
 }

@@ -2,13 +2,13 @@
 
 use axum::http::StatusCode;
 use dela_catalogue::compose::draft::{
-    DISTRIBUTIONS_MAX, Draft, DraftDistribution, PublisherFields,
+    DISTRIBUTIONS_MAX, Draft, DraftDistribution, Existing, PublisherFields,
 };
 use dela_catalogue::language::Language;
 use dela_catalogue::vocabulary::is_restricted;
 use dela_core::publish::descriptions::identity_numbers;
 use dela_core::publish::{EntryChange, Precondition, WriteOptions, title_of};
-use dela_core::query::Index;
+use dela_core::query::{Described, Index};
 use dela_http::App;
 use dela_http::error::ApiError;
 use dela_http::request::run_to_completion;
@@ -23,9 +23,9 @@ use super::auth::{Fields, SignedIn, Submitted, run_blocking};
 use super::dataset_form::FormView;
 use super::draft::{BaseRevision, Outcome, ReadOnlyFields, SavedDraft, own_dataset};
 use super::field::Fields as FormFields;
-use super::files::Chosen;
+use super::files::UploadTarget;
 use super::findings::Form;
-use super::layout::{fragment, redirect, reject_with};
+use super::layout::{fragment, redirect, redirect_to_fragment, reject_with};
 use super::waiting::WaitingFile;
 use super::{AdminUi, dataset_form, findings, preview, review};
 use crate::admin::Workspaces as _;
@@ -95,11 +95,14 @@ pub(super) fn cautions(ui: &AdminUi<'_>, cautions: &[Caution], form: &str) -> Ht
 impl SavedDraft {
     /// Parses a draft from the fields of its form.
     fn from_fields(fields: &Fields) -> Self {
-        let of = fields.one("of").parse().ok().zip(fields.one("record").parse().ok());
+        let base = match (fields.value("of").parse(), fields.value("record").parse()) {
+            (Ok(id), Ok(record)) => Some(BaseRevision { id, record }),
+            _ => None,
+        };
         Self {
-            id: fields.one("draft").to_owned(),
+            id: fields.value("draft").to_owned(),
             draft: Draft::from_fields(fields.pairs()),
-            of: of.map(|(id, record)| BaseRevision { id, record }),
+            base,
             file: None,
         }
     }
@@ -109,8 +112,8 @@ impl SavedDraft {
 /// its faults, and `open` unfolds the section that has a field.
 pub(super) async fn form(app: App, signed: SignedIn) -> PageResult {
     let draft = signed.param("draft");
-    let of = signed.param("of");
-    let is_checked = !signed.param("check").is_empty();
+    let dataset = signed.param("of");
+    let shows_faults = !signed.param("check").is_empty();
 
     let saved_draft = find_draft(&app, &signed, &draft);
     match &saved_draft {
@@ -120,30 +123,24 @@ pub(super) async fn form(app: App, signed: SignedIn) -> PageResult {
     }
 
     let shares = app.publisher.shares().clone();
-    let linked = signed.param("open");
-    let make = move |index: &Index, ui: &AdminUi<'_>| {
+    let open_field = signed.param("open");
+    let render = move |index: &Index, ui: &AdminUi<'_>| {
         // The form starts from a saved draft, from the published description, or empty.
-        let (saved, existing) = match (saved_draft, of.parse().ok()) {
+        let (saved, existing) = match (saved_draft, dataset.parse().ok()) {
             (Some(saved), _) => {
-                let existing = saved.of.map(|of| own_dataset(index, of.id)).transpose()?;
+                let existing = saved.base.map(|base| own_dataset(index, base.id)).transpose()?;
                 (saved, existing)
             }
             (None, Some(id)) => {
                 let (described, existing) = own_dataset(index, id)?;
-                let of = Some(BaseRevision { id, record: described.record.id() });
-                let mut draft = existing.draft().clone();
-                PublisherFields::of(&described.description).unwrap_or_default().fill(&mut draft);
-                let mut saved = SavedDraft { draft, of, ..SavedDraft::default() };
-                if !saved.files(index)?.is_empty() {
-                    saved.clear_repeated_titles();
-                }
+                let saved = draft_of_published(index, id, &described, &existing)?;
                 (saved, Some((described, existing)))
             }
             (None, None) => (SavedDraft::blank(index, ui.frame.site())?, None),
         };
 
         let faults =
-            if is_checked && let Outcome::Faults(faults) = saved.outcome(index, ui.language())? {
+            if shows_faults && let Outcome::Faults(faults) = saved.outcome(index, ui.language())? {
                 faults
             } else {
                 Vec::new()
@@ -156,17 +153,35 @@ pub(super) async fn form(app: App, signed: SignedIn) -> PageResult {
             &FormView {
                 saved: &saved,
                 faults: &faults,
-                linked: &linked,
+                linked: &open_field,
                 files: &saved.files(index)?,
                 has_fixed_publisher: existing.is_some_and(|(described, _)| {
                     PublisherFields::of(&described.description).is_none()
                 }),
                 kept: &kept,
-                is_from_source: saved.of.is_some_and(|of| shares.keeper(&of.id).is_some()),
+                is_from_source: saved.base.is_some_and(|base| shares.keeper(&base.id).is_some()),
             },
         ))
     };
-    Ok(signed.show(app, make).await)
+    Ok(signed.show(app, render).await)
+}
+
+/// Returns a draft with the values of a published dataset. Reads the disk.
+fn draft_of_published(
+    index: &Index,
+    id: EntityId,
+    described: &Described,
+    existing: &Existing,
+) -> Result<SavedDraft, ApiError> {
+    let base = Some(BaseRevision { id, record: described.record.id() });
+    let mut draft = existing.draft().clone();
+    PublisherFields::of(&described.description).unwrap_or_default().fill(&mut draft);
+
+    let mut saved = SavedDraft { draft, base, ..SavedDraft::default() };
+    if !saved.files(index)?.is_empty() {
+        saved.clear_repeated_titles();
+    }
+    Ok(saved)
 }
 
 /// Returns whether a form has the fields of a description.
@@ -182,44 +197,54 @@ pub(super) fn save_fields(
     fields: &Fields,
 ) -> PageResult<(String, Option<String>)> {
     let mut saved = SavedDraft::from_fields(fields);
-    let action = fields.one("do");
-
-    let parts = &mut saved.draft.distributions;
-    let mut anchor = None;
-    if action == "add" && parts.len() < DISTRIBUTIONS_MAX {
-        anchor = Some(format!("d{}", parts.len()));
-        parts.push(DraftDistribution::default());
-    } else if let Some(number) = action.strip_prefix("remove-").and_then(|n| n.parse().ok())
-        && parts.len() > number
-    {
-        parts.remove(number);
-        let previous = format!("d{}", usize::saturating_sub(number, 1));
-        anchor = Some(if parts.is_empty() { "where".to_owned() } else { previous });
-    }
-
+    let anchor = add_or_remove_distribution(&mut saved.draft.distributions, fields.value("do"));
     let id = save_draft(app, signed, saved)?;
     Ok((id.ok_or_else(|| gone(app, signed, ""))?, anchor))
+}
+
+/// Applies the button that adds or removes a distribution, if `action` is one. Returns the id of
+/// the part of the form to return to.
+fn add_or_remove_distribution(
+    distributions: &mut Vec<DraftDistribution>,
+    action: &str,
+) -> Option<String> {
+    if action == "add" && distributions.len() < DISTRIBUTIONS_MAX {
+        let anchor = format!("d{}", distributions.len());
+        distributions.push(DraftDistribution::default());
+        return Some(anchor);
+    }
+
+    let index: usize = action.strip_prefix("remove-")?.parse().ok()?;
+    if index >= distributions.len() {
+        return None;
+    }
+    distributions.remove(index);
+    if distributions.is_empty() {
+        Some("where".to_owned())
+    } else {
+        Some(format!("d{}", index.saturating_sub(1)))
+    }
 }
 
 /// Saves the form as a draft, and redirects according to the button that was pressed.
 pub(super) async fn submit(app: App, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = &submitted;
-    if review::find(&app, signed, Chosen::Draft(fields.one("draft"))).is_some() {
+    if review::find(&app, signed, UploadTarget::Draft(fields.value("draft"))).is_some() {
         return Box::pin(review::change(app, submitted)).await;
     }
     let language = signed.language();
-    let (id, place) = save_fields(&app, signed, fields)?;
-    if let Some(place) = place {
-        return redirect(
+    let (id, anchor) = save_fields(&app, signed, fields)?;
+    if let Some(anchor) = anchor {
+        return redirect_to_fragment(
             language,
             "/share/dataset",
-            [("draft", id.as_str()), ("open", &place)],
-            &place,
+            [("draft", id.as_str()), ("open", &anchor)],
+            &anchor,
         );
     }
     let saved = find_draft(&app, signed, &id).ok_or_else(|| gone(&app, signed, &id))?;
     validate(&app, saved, &id, language).await?;
-    redirect(language, "/share/dataset/preview", [("draft", id.as_str())], "")
+    redirect(language, "/share/dataset/preview", [("draft", id.as_str())])
 }
 
 /// Returns a draft's description. An invalid draft redirects to the form with its errors.
@@ -231,12 +256,12 @@ async fn validate(
 ) -> PageResult<(Box<Description>, ReadOnlyFields)> {
     let index = app.index.clone();
     match run_blocking(move || saved.outcome(&index, language)).await? {
-        Outcome::Made(description, read_only) => Ok((description, read_only)),
+        Outcome::Valid(description, read_only) => Ok((description, read_only)),
         Outcome::Faults(_) => {
             let pairs = [("draft", id), ("check", "1")];
-            Err(Rejection::with(redirect(language, "/share/dataset", pairs, "errors")))
+            Err(Rejection::with(redirect_to_fragment(language, "/share/dataset", pairs, "errors")))
         }
-        Outcome::Moved => {
+        Outcome::Stale => {
             Err(reject_with(language, StatusCode::CONFLICT, msg::MOVED, msg::MOVED_TEXT))
         }
     }
@@ -254,7 +279,7 @@ pub(super) fn gone(app: &App, signed: &SignedIn, draft: &str) -> Rejection {
 }
 
 fn confirmation(language: Language, done: &str, dataset: EntityId) -> PageResult {
-    redirect(language, "/share/datasets", [("done", done), ("id", &dataset.to_string())], "")
+    redirect(language, "/share/datasets", [("done", done), ("id", &dataset.to_string())])
 }
 
 /// Validates the form while the user types, and responds with an HTML fragment.
@@ -267,7 +292,7 @@ pub(super) async fn check(app: App, Submitted { signed, fields }: Submitted) -> 
     let (outcome, files) = run_blocking(validation).await?;
 
     Ok(fragment(match outcome {
-        Outcome::Made(description, read_only) => findings::dataset(
+        Outcome::Valid(description, read_only) => findings::dataset(
             language,
             &description,
             &Form { address: "", read_only, files: &files },
@@ -276,7 +301,7 @@ pub(super) async fn check(app: App, Submitted { signed, fields }: Submitted) -> 
             h2 { (msg::FAULTS.text(language)) }
             (dataset_form::faults(&FormFields { language, faults: &faults, kept: &[] }, &draft))
         },
-        Outcome::Moved => html! {
+        Outcome::Stale => html! {
             p.warning { (msg::MOVED.text(language)) ". " (msg::MOVED_TEXT.text(language)) }
         },
     }))
@@ -293,7 +318,7 @@ pub(super) async fn preview(app: App, signed: SignedIn) -> PageResult {
 
     let (description, read_only) = validate(&app, saved.clone(), &draft, language).await?;
     let own_files = app.publisher.own_files().clone();
-    let make = move |index: &Index, ui: &AdminUi<'_>| -> Result<Html, ApiError> {
+    let render = move |index: &Index, ui: &AdminUi<'_>| -> Result<Html, ApiError> {
         let id = EntityId::of(&index.own(), description.iri());
         let uploaded = DatasetFiles::new(id, title_of(&description), own_files.uploaded(&id)?);
         let loses_files = !uploaded.files.is_empty() && is_restricted(&description);
@@ -304,17 +329,17 @@ pub(super) async fn preview(app: App, signed: SignedIn) -> PageResult {
         let trashed = trashed.as_slice();
         Ok(preview::page(ui, &draft, &description, read_only, &files, trashed))
     };
-    Ok(Box::pin(signed.show(app, make)).await)
+    Ok(Box::pin(signed.show(app, render)).await)
 }
 
 /// Publishes a draft, with the file under review if it has one.
 pub(super) async fn publish(app: App, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = &submitted;
     let language = signed.language();
-    let draft = fields.one("draft").to_owned();
-    let target = Chosen::Draft(&draft);
+    let draft = fields.value("draft").to_owned();
+    let target = UploadTarget::Draft(&draft);
 
-    let wants_file = fields.one("without_file") != "yes";
+    let wants_file = fields.value("without_file") != "yes";
     let mut file = None;
     if wants_file && review::find(&app, signed, target).is_some() {
         file = Some(Box::pin(review::save_to_publish(&app, &submitted, target)).await?);
@@ -322,20 +347,21 @@ pub(super) async fn publish(app: App, submitted: Submitted) -> PageResult {
         save_fields(&app, signed, fields)?;
     }
 
-    let unpublished = |rejection| {
+    let audit_no_change = |rejection| {
         signed.about.changed_nothing();
         rejection
     };
     let saved = find_draft(&app, signed, &draft);
-    let saved = saved.ok_or_else(|| unpublished(gone(&app, signed, &draft)))?;
+    let saved = saved.ok_or_else(|| audit_no_change(gone(&app, signed, &draft)))?;
     let upload = saved.file.as_ref().and_then(WaitingFile::upload).cloned();
-    let precondition = Precondition::unchanged(saved.of.map(|edited| edited.record));
-    let (description, _) = validate(&app, saved, &draft, language).await.map_err(unpublished)?;
+    let precondition = Precondition::unchanged(saved.base.map(|edited| edited.record));
+    let (description, _) =
+        validate(&app, saved, &draft, language).await.map_err(audit_no_change)?;
 
-    let cautioned = fields.all(CAUTIONED);
-    let is_new = |caution: &Caution| !cautioned.iter().any(|name| name == caution.name());
-    if has_description(fields) && Caution::all(&description, language).iter().any(is_new) {
-        return Err(unpublished(review::send_back(language, target, "", "cautions")));
+    let cautions_shown = fields.all(CAUTIONED);
+    let is_unseen = |caution: &Caution| !cautions_shown.iter().any(|name| name == caution.name());
+    if has_description(fields) && Caution::all(&description, language).iter().any(is_unseen) {
+        return Err(audit_no_change(review::send_back(language, target, "", "cautions")));
     }
     if file.is_some() && is_restricted(&description) {
         return Err(super::files::not_public(language));

@@ -15,11 +15,11 @@ use maud::{Html, html};
 
 use super::AdminUi;
 use super::draft::SavedDraft;
-use super::field::{Fields, Line};
+use super::field::{Fields, Input};
 use crate::i18n::admin::form as msg;
 use crate::i18n::language::Localised as _;
 use crate::i18n::{admin, files, general};
-use crate::public::table::cut;
+use crate::public::table::truncate;
 
 mod distributions;
 mod sections;
@@ -67,10 +67,11 @@ impl<'a> FormView<'a> {
 }
 
 /// Returns the page that edits a description without a file under review.
-pub(super) fn page(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Html {
-    let saved = shown.saved;
-    let fields = shown.fields(ui);
-    let heading = ui.text(if saved.of.is_some() { msg::EDIT_TITLE } else { files::DESCRIBE_ONLY });
+pub(super) fn page(ui: &AdminUi<'_>, view: &FormView<'_>) -> Html {
+    let saved = view.saved;
+    let fields = view.fields(ui);
+    let heading =
+        ui.text(if saved.base.is_some() { msg::EDIT_TITLE } else { files::DESCRIBE_ONLY });
 
     let buttons = html! {
         p.buttons {
@@ -81,29 +82,29 @@ pub(super) fn page(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Html {
 
     let main = html! {
         h1 { (heading) }
-        @if shown.is_from_source { p.warning { (ui.text(admin::KEPT_BY_SOURCE)) } }
-        (summary(ui, shown))
+        @if view.is_from_source { p.warning { (ui.text(admin::KEPT_BY_SOURCE)) } }
+        (summary(ui, view))
         p {
             (ui.text(msg::LEAD))
-            @if saved.of.is_none() { " " a href=(ui.path(super::entrance::PATH)) { (ui.text(msg::HAS_FILE)) } }
+            @if saved.base.is_none() { " " a href=(ui.path(super::entrance::PATH)) { (ui.text(msg::HAS_FILE)) } }
         }
         form.dataset-form #dataset-form method="post" action=(ui.path("/share/dataset"))
             data-live=(ui.path("/share/dataset/check")) data-live-target="#check" {
             (ui.csrf_field())
             input type="hidden" name="draft" value=(saved.id);
-            @if let Some(of) = saved.of {
-                input type="hidden" name="of" value=(of.id);
-                input type="hidden" name="record" value=(of.record);
+            @if let Some(base) = saved.base {
+                input type="hidden" name="of" value=(base.id);
+                input type="hidden" name="record" value=(base.record);
             }
             // Enter activates the form's first button, which must not add or remove anything.
             button.hidden type="submit" name="do" value="preview" tabindex="-1" aria-hidden="true" {
                 (ui.text(msg::PREVIEW))
             }
-            (essentials(ui, shown))
-            @if shown.files.is_empty() {
+            (essentials(ui, view))
+            @if view.files.is_empty() {
                 section #where {
                     h2 { (ui.text(msg::WHERE)) }
-                    (distributions::show(&fields, &saved.draft, &[], shown.linked))
+                    (distributions::show(&fields, &saved.draft, &[], view.linked))
                 }
             } @else {
                 @if is_restricted(&saved.draft) {
@@ -111,35 +112,36 @@ pub(super) fn page(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Html {
                 }
                 (buttons)
             }
-            (more(ui, shown))
+            (more(ui, view))
             div #check {}
             (buttons)
         }
     };
 
-    let prefix = if shown.faults.is_empty() { "" } else { ui.text(msg::FAULTS_TITLE) };
-    let here = if saved.of.is_some() { "/share/datasets" } else { super::entrance::PATH };
-    ui.around(&format!("{prefix}{heading}"), here, &main)
+    let prefix = if view.faults.is_empty() { "" } else { ui.text(msg::FAULTS_TITLE) };
+    let menu_path = if saved.base.is_some() { "/share/datasets" } else { super::entrance::PATH };
+    ui.in_layout(&format!("{prefix}{heading}"), menu_path, &main)
 }
 
 /// Shows the title, the description and the licence.
-pub(super) fn essentials(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Html {
-    let fields = shown.fields(ui);
-    let language = shown.saved.main_language(ui.language());
+pub(super) fn essentials(ui: &AdminUi<'_>, view: &FormView<'_>) -> Html {
+    let fields = view.fields(ui);
+    let language = view.saved.main_language(ui.language());
+    let is_main = true;
     html! {
         div.essentials {
-            div #what { (texts(&fields, shown, language, true)) }
-            div #use { (licence(&fields, shown.saved)) }
+            div #what { (title_and_description(&fields, view, language, is_main)) }
+            div #use { (licence(&fields, view.saved)) }
         }
     }
 }
 
 /// Shows the other fields, folded.
-pub(super) fn more(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Html {
-    let fields = shown.fields(ui);
+pub(super) fn more(ui: &AdminUi<'_>, view: &FormView<'_>) -> Html {
+    let fields = view.fields(ui);
     html! {
         h2 { (ui.text(general::MORE_DETAILS)) }
-        (folded_sections(&fields, shown, shown.saved.main_language(ui.language())))
+        (folded_sections(&fields, view, view.saved.main_language(ui.language())))
         (sections::unchanged(&fields))
     }
 }
@@ -148,8 +150,9 @@ fn is_restricted(draft: &Draft) -> bool {
     matches!(draft.access_rights.as_str(), "RESTRICTED" | "NON_PUBLIC")
 }
 
-/// Returns the id of the section that has a field. `main` is the language of the unfolded texts.
-fn section_of(field: &str, main: Language) -> &str {
+/// Returns the id of the section that has a field. `main_language` is the language of the unfolded
+/// texts.
+fn section_of(field: &str, main_language: Language) -> &str {
     match field {
         "themes" | "keywords_sv" | "keywords_en" => "about",
         "access_rights" => "access",
@@ -158,8 +161,9 @@ fn section_of(field: &str, main: Language) -> &str {
         "contact_name" | "contact_email" | "contact_telephone" => "who",
         "publisher_name" | "publisher_type" | "publisher_number" => "issuer",
         "landing_page" | "conforms_to" | "languages" | "high_value" => "more",
-        "title_sv" | "description_sv" if main == Language::English => "translation",
-        "title_en" | "description_en" if main == Language::Swedish => "translation",
+        "title_sv" | "description_sv" if main_language == Language::English => "translation",
+        "title_en" | "description_en" if main_language == Language::Swedish => "translation",
+        // The fields of a distribution begin with `d` and its number.
         _ if field.strip_prefix('d').is_some_and(|rest| rest.starts_with(char::is_numeric)) => {
             "where"
         }
@@ -168,16 +172,16 @@ fn section_of(field: &str, main: Language) -> &str {
 }
 
 /// Shows the optional fields. Each section's heading repeats its main values, defaults included.
-fn folded_sections(fields: &Fields<'_>, shown: &FormView<'_>, main: Language) -> Html {
-    let draft = &shown.saved.draft;
+fn folded_sections(fields: &Fields<'_>, view: &FormView<'_>, main_language: Language) -> Html {
+    let draft = &view.saved.draft;
     let tag = fields.language.tag();
-    let is_new = shown.saved.of.is_none();
-    let has_files = !shown.files.is_empty();
+    let is_new = view.saved.base.is_none();
+    let has_files = !view.files.is_empty();
 
     // A section starts unfolded if it contains one of these fields.
     let mut open_fields: Vec<&str> =
         fields.faults.iter().map(|fault| fault.field.as_str()).collect();
-    open_fields.push(shown.linked);
+    open_fields.push(view.linked);
     if is_new && draft.publisher_name.trim().is_empty() {
         open_fields.push("issuer");
     }
@@ -185,14 +189,14 @@ fn folded_sections(fields: &Fields<'_>, shown: &FormView<'_>, main: Language) ->
         open_fields.push("access");
     }
 
-    let fold = |id: &str, title: Words, values: &[&str], inside: Html| {
+    let folded_section = |id: &str, title: Words, values: &[&str], inside: Html| {
         let values: Vec<&str> =
             values.iter().map(|value| value.trim()).filter(|value| !value.is_empty()).collect();
         html! {
-            details.fold id=(id) open[open_fields.iter().any(|field| section_of(field, main) == id)] {
+            details.fold id=(id) open[open_fields.iter().any(|field| section_of(field, main_language) == id)] {
                 summary {
                     (fields.text(title))
-                    @if !values.is_empty() { " " span.quiet { (cut(&values.join(", "))) } }
+                    @if !values.is_empty() { " " span.quiet { (truncate(&values.join(", "))) } }
                 }
                 (inside)
             }
@@ -208,37 +212,41 @@ fn folded_sections(fields: &Fields<'_>, shown: &FormView<'_>, main: Language) ->
         vocabulary::PUBLISHER_TYPES.iter().find(|kind| kind.code == draft.publisher_type);
     let kind = publisher_type.map_or("", |kind| kind.label(tag));
 
-    let file_names = shown.files.iter().map(|file| file.name.as_str());
+    let file_names = view.files.iter().map(|file| file.name.as_str());
     let urls = draft.distributions.iter().map(|distribution| &*distribution.access_url);
-    let places: Vec<&str> = file_names.chain(urls).collect();
+    let locations: Vec<&str> = file_names.chain(urls).collect();
 
     let period = format!("{} – {}", draft.period_start, draft.period_end);
     let period = if period == " – " { "" } else { &period };
-    let other = main.other();
-    let translation = if other == Language::Swedish { msg::IN_SWEDISH } else { msg::IN_ENGLISH };
-    let publisher = sections::publisher(fields, draft, is_new, shown.has_fixed_publisher);
+    let other_language = main_language.other();
+    let translation =
+        if other_language == Language::Swedish { msg::IN_SWEDISH } else { msg::IN_ENGLISH };
+    let [other_title, _] = title_and_description_in(draft, other_language);
+    let is_main = false;
+    let other_texts = title_and_description(fields, view, other_language, is_main);
+    let publisher = sections::publisher(fields, draft, is_new, view.has_fixed_publisher);
 
     html! {
-        (fold("about", msg::ABOUT, &themes, sections::about(fields, draft)))
-        (fold("access", msg::ACCESS_SHORT, &[access], sections::access(fields, draft, has_files)))
+        (folded_section("about", msg::ABOUT, &themes, sections::about(fields, draft)))
+        (folded_section("access", msg::ACCESS_SHORT, &[access], sections::access(fields, draft, has_files)))
         @if has_files {
-            (fold("where", msg::WHERE, &places, distributions::show(fields, draft, shown.files, shown.linked)))
+            (folded_section("where", msg::WHERE, &locations, distributions::show(fields, draft, view.files, view.linked)))
         }
-        (fold("when", msg::WHEN, &[period, &draft.place_other], sections::time_and_place(fields, draft)))
-        (fold("who", general::CONTACT, &[&draft.contact_email], sections::contact(fields, draft)))
-        (fold("issuer", general::PUBLISHER, &[&draft.publisher_name, kind, &draft.publisher_number], publisher))
-        (fold("translation", translation, &[texts_of(draft, other)[0]], texts(fields, shown, other, false)))
-        (fold("more", msg::MORE, &[], sections::more(fields, draft)))
+        (folded_section("when", msg::WHEN, &[period, &draft.place_other], sections::time_and_place(fields, draft)))
+        (folded_section("who", general::CONTACT, &[&draft.contact_email], sections::contact(fields, draft)))
+        (folded_section("issuer", general::PUBLISHER, &[&draft.publisher_name, kind, &draft.publisher_number], publisher))
+        (folded_section("translation", translation, &[other_title], other_texts))
+        (folded_section("more", msg::MORE, &[], sections::more(fields, draft)))
     }
 }
 
 /// Lists the faults above the form, if there are any.
-pub(super) fn summary(ui: &AdminUi<'_>, shown: &FormView<'_>) -> Html {
+pub(super) fn summary(ui: &AdminUi<'_>, view: &FormView<'_>) -> Html {
     html! {
-        @if !shown.faults.is_empty() {
+        @if !view.faults.is_empty() {
             div.errors #errors tabindex="-1" role="alert" aria-labelledby="errors-title" {
                 h2 #errors-title { (ui.text(msg::FAULTS)) }
-                (faults(&shown.fields(ui), &shown.saved.draft))
+                (faults(&view.fields(ui), &view.saved.draft))
             }
         }
     }
@@ -251,7 +259,7 @@ pub(super) fn faults(fields: &Fields<'_>, draft: &Draft) -> Html {
             @for fault in fields.faults {
                 li {
                     a href=(format!("#{}", fault.field)) {
-                        (name_of(fields, draft, fault)) (fields.fault(&fault.field).unwrap_or_default())
+                        (fault_prefix(fields, draft, fault)) (fields.fault(&fault.field).unwrap_or_default())
                     }
                 }
             }
@@ -261,39 +269,50 @@ pub(super) fn faults(fields: &Fields<'_>, draft: &Draft) -> Html {
 
 /// Returns the prefix of an error message: the distribution, if any, and the field's label. The
 /// label is omitted for a missing value, whose message names the field.
-fn name_of(fields: &Fields<'_>, draft: &Draft, fault: &FieldFault) -> String {
-    let (which, part) = match Draft::in_distribution(&fault.field) {
-        Some((number, part)) => (distribution_name(fields, draft, number) + ": ", part),
-        None => (String::new(), fault.field.as_str()),
+fn fault_prefix(fields: &Fields<'_>, draft: &Draft, fault: &FieldFault) -> String {
+    let (distribution, label) = match Draft::in_distribution(&fault.field) {
+        Some((number, field)) => {
+            (distribution_name(fields, draft, number) + ": ", distribution_field_label(field))
+        }
+        None => (String::new(), field_label(&fault.field)),
     };
+    // The message about a missing value names the field itself.
     if fault.fault == Fault::Missing {
-        return which;
+        return distribution;
     }
-    format!("{which}{}: ", fields.text(label_of(part, !which.is_empty())))
+    format!("{distribution}{}: ", fields.text(label))
 }
 
 fn distribution_name(fields: &Fields<'_>, draft: &Draft, number: usize) -> String {
-    let own = fields.language;
-    let other = fields.language.other();
-    let one = draft.distributions.get(number);
-    let titles = one.map(|one| [own, other].map(|language| distribution_texts(one, language)[0]));
-    let title = titles.into_iter().flatten().map(str::trim).find(|title| !title.is_empty());
-    title
-        .map_or_else(|| format!("{} {}", fields.text(msg::DISTRIBUTION), number + 1), str::to_owned)
+    if let Some(distribution) = draft.distributions.get(number) {
+        for language in [fields.language, fields.language.other()] {
+            let [title, _] = distribution_texts(distribution, language);
+            if !title.trim().is_empty() {
+                return title.trim().to_owned();
+            }
+        }
+    }
+    format!("{} {}", fields.text(msg::DISTRIBUTION), number + 1)
 }
 
-/// Returns the label of a field of the dataset, or of a distribution.
-fn label_of(field: &str, is_of_distribution: bool) -> Words {
+fn distribution_field_label(field: &str) -> Words {
+    match field {
+        "title_sv" => msg::D_TITLE_SV,
+        "title_en" => msg::D_TITLE_EN,
+        "description_sv" => msg::D_DESCRIPTION_SV,
+        "description_en" => msg::D_DESCRIPTION_EN,
+        "licence" => msg::D_LICENCE,
+        _ => field_label(field),
+    }
+}
+
+/// Returns the label of a field, unless a distribution has its own for it.
+fn field_label(field: &str) -> Words {
     match field {
         "access_url" => msg::ACCESS_URL,
         "download_url" => msg::DOWNLOAD_URL,
         "format" => general::FORMAT,
         "availability" => msg::AVAILABILITY,
-        "title_sv" if is_of_distribution => msg::D_TITLE_SV,
-        "title_en" if is_of_distribution => msg::D_TITLE_EN,
-        "description_sv" if is_of_distribution => msg::D_DESCRIPTION_SV,
-        "description_en" if is_of_distribution => msg::D_DESCRIPTION_EN,
-        "licence" if is_of_distribution => msg::D_LICENCE,
         "title_sv" => msg::TITLE_SV,
         "title_en" => msg::TITLE_EN,
         "description_sv" => msg::DESCRIPTION_SV,
@@ -324,7 +343,7 @@ fn label_of(field: &str, is_of_distribution: bool) -> Words {
 }
 
 /// Returns the title and the description in a language.
-fn texts_of(draft: &Draft, language: Language) -> [&str; 2] {
+fn title_and_description_in(draft: &Draft, language: Language) -> [&str; 2] {
     match language {
         Language::Swedish => [&draft.title_sv, &draft.description_sv],
         Language::English => [&draft.title_en, &draft.description_en],
@@ -333,25 +352,30 @@ fn texts_of(draft: &Draft, language: Language) -> [&str; 2] {
 
 /// Shows the title and the description in one language. The main ones are required unless the other
 /// language has them. A dataset with files needs no description.
-fn texts(fields: &Fields<'_>, shown: &FormView<'_>, language: Language, is_main: bool) -> Html {
-    let draft = &shown.saved.draft;
+fn title_and_description(
+    fields: &Fields<'_>,
+    view: &FormView<'_>,
+    language: Language,
+    is_main: bool,
+) -> Html {
+    let draft = &view.saved.draft;
     let [title_name, description_name] =
         ["title", "description"].map(|name| format!("{name}_{}", language.tag()));
-    let [title, description] = texts_of(draft, language);
-    let [other_title, other_description] = texts_of(draft, language.other());
+    let [title, description] = title_and_description_in(draft, language);
+    let [other_title, other_description] = title_and_description_in(draft, language.other());
 
-    let line = |name, text, hint, elsewhere: &str| Line {
+    let text_field = |name, text, hint, translation: &str| Input {
         hint: is_main.then_some(hint),
-        required: is_main && elsewhere.trim().is_empty(),
-        ..Line::new(name, label_of(name, false), text)
+        required: is_main && translation.trim().is_empty(),
+        ..Input::new(name, field_label(name), text)
     };
     let mut description =
-        line(&description_name, description, msg::DESCRIPTION_HINT, other_description);
-    description.required &= shown.files.is_empty();
+        text_field(&description_name, description, msg::DESCRIPTION_HINT, other_description);
+    description.required &= view.files.is_empty();
 
     html! {
-        (fields.line(line(&title_name, title, msg::TITLE_HINT, other_title)))
-        (fields.area(description, 4))
+        (fields.input(text_field(&title_name, title, msg::TITLE_HINT, other_title)))
+        (fields.textarea(description, 4))
     }
 }
 
@@ -369,13 +393,13 @@ fn licence(fields: &Fields<'_>, saved: &SavedDraft) -> Html {
 
     // The empty value means "no licence". A new dataset gets a value that matches no radio button,
     // so that none is preselected.
-    let is_unanswered = saved.of.is_none() && draft.licence.is_empty();
+    let is_unanswered = saved.base.is_none() && draft.licence.is_empty();
     let chosen = if is_unanswered { "unanswered" } else { &draft.licence };
 
     html! {
         (fields.radios("licence", general::LICENCE, None, chosen, &choices))
         div.other-licence {
-            (fields.line(Line::new("licence_other", msg::LICENCE_OTHER, &draft.licence_other).kind("url")))
+            (fields.input(Input::new("licence_other", msg::LICENCE_OTHER, &draft.licence_other).kind("url")))
         }
         details {
             summary { (fields.text(msg::LICENCES_EXPLAINED)) }

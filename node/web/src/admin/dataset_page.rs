@@ -6,7 +6,7 @@ use core::time::Duration;
 use dela_catalogue::calendar::Day;
 use dela_catalogue::language::Words;
 use dela_core::publish::{Publisher, earlier_with_findings};
-use dela_core::query::{DatasetName, Index};
+use dela_core::query::{DatasetName, Index, UsageTotals};
 use dela_core::reports::replicas::Coverage;
 use dela_http::App;
 use dela_http::error::ApiError;
@@ -14,11 +14,12 @@ use dela_http::session::Secret;
 use dela_os::clock::now;
 use dela_protocol::api::{DatasetFiles, DatasetView, FileReplicas};
 use dela_protocol::edition::DataFile;
+use dela_protocol::id::EntityId;
 use maud::{Html, html};
 
 use super::auth::SignedIn;
 use super::draft::{ReadOnlyFields, own_dataset};
-use super::files::{Chosen, PATH};
+use super::files::{PATH, UploadTarget};
 use super::findings;
 use super::joining::combined_link;
 use super::joining::membership::Membership;
@@ -50,7 +51,7 @@ pub(crate) fn offer(frame: &Frame, secret: &Secret, view: &DatasetView) -> Html 
         }
         details.offer {
             summary { (frame.text(msg::PUBLISH_FILE)) }
-            (entrance::form(frame, secret, Chosen::Dataset(&dataset), false))
+            (entrance::form(frame, secret, UploadTarget::Dataset(&dataset), false))
         }
     }
 }
@@ -60,13 +61,13 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
     let done = signed.param("done");
     let name = dataset.parse::<DatasetName>()?;
     let files_from = signed.param(file_pages::FROM);
-    let waiting = review::find(&app, &signed, Chosen::Dataset(&dataset));
+    let waiting = review::find(&app, &signed, UploadTarget::Dataset(&dataset));
 
     // Rendering the page reports an unknown dataset, and copies that have not been checked.
     app.check_holders(name.clone(), Coverage::Newest, HOLDERS_WAIT).await.ok();
     let node = app.clone();
     let all_jobs = app.jobs().map_or_default(|jobs| jobs.list().jobs);
-    let make = move |index: &Index, ui: &AdminUi<'_>| {
+    let render = move |index: &Index, ui: &AdminUi<'_>| {
         let view = index.dataset(&name)?;
         let id = view.summary.id;
         let publisher = &node.publisher;
@@ -75,13 +76,13 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
         }
 
         let membership = Membership::load(index, &view, publisher.shares().keeper(&id).is_some())?;
-        let (page, listed) = page_of_files(&view, &files_from);
+        let (page, listed_view) = page_of_files(&view, &files_from);
         let page_url =
             |from: &str| ui.path_with(PATH, [("dataset", &*dataset), (file_pages::FROM, from)]);
-        let editions = held::of_dataset(ui, publisher, &listed)?;
+        let editions = held::of_dataset(ui, publisher, &listed_view)?;
         let (rule_alerts, rule_links) = series_rules::of_dataset(&node, ui, &view)?;
         let used = index.used(&view.summary.agency, Some(&id), Day::of(now()))?;
-        let this_month =
+        let uses_this_month =
             node.usage_counter.as_ref().map_or(0, |counter| counter.uses_this_month(&id, now()));
 
         let main = html! {
@@ -98,24 +99,40 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
             (editions.pending)
             section {
                 h2 { (ui.text(msg::UPDATE_DATA)) }
-                (entrance::form(ui.frame, ui.csrf_token, Chosen::Dataset(&id.to_string()), done == "none"))
+                (entrance::form(ui.frame, ui.csrf_token, UploadTarget::Dataset(&id.to_string()), done == "none"))
             }
-            (list(ui, &listed, &copies(&node, ui, &listed)?))
+            (list(ui, &listed_view, &file_holders(&node, ui, &listed_view)?))
             (page.links(ui.frame, page_url))
             (jobs::of_dataset(ui, &all_jobs, id))
             (editions.guard)
             (rule_links)
             (membership.section(ui))
-            (to_improve(index, ui, &view))
-            h2 { (ui.text(crate::i18n::uses::TITLE)) }
-            @if this_month > 0 { p { (ui.text(msg::USED_THIS_MONTH)) " " (ui.language().number(this_month)) } }
-            @if used.uses.total() > 0 { p { (usage_link(ui.frame, used, ("dataset", &id.to_string()))) } }
-            @else if this_month == 0 { p { (ui.text(msg::NOT_USED)) } }
+            (suggested_improvements(index, ui, &view))
+            (usage_section(ui, id, used, uses_this_month))
         };
         let (title, _) = ui.frame.title(&view.summary.title);
-        Ok(ui.around(title, "/share/datasets", &main))
+        Ok(ui.in_layout(title, "/share/datasets", &main))
     };
-    Ok(signed.show(app, make).await)
+    Ok(signed.show(app, render).await)
+}
+
+fn usage_section(
+    ui: &AdminUi<'_>,
+    dataset: EntityId,
+    used: UsageTotals,
+    uses_this_month: u64,
+) -> Html {
+    html! {
+        h2 { (ui.text(crate::i18n::uses::TITLE)) }
+        @if uses_this_month > 0 {
+            p { (ui.text(msg::USED_THIS_MONTH)) " " (ui.language().number(uses_this_month)) }
+        }
+        @if used.uses.total() > 0 {
+            p { (usage_link(ui.frame, used, ("dataset", &dataset.to_string()))) }
+        } @else if uses_this_month == 0 {
+            p { (ui.text(msg::NOT_USED)) }
+        }
+    }
 }
 
 /// Returns the dataset with only the files on one page. A long list begins with the latest edition.
@@ -130,7 +147,11 @@ fn page_of_files(view: &DatasetView, from: &str) -> (FilePage, DatasetView) {
 }
 
 /// Returns the holders of each file's newest edition, if the node has a replica service.
-fn copies(app: &App, ui: &AdminUi<'_>, view: &DatasetView) -> Result<Vec<FileReplicas>, ApiError> {
+fn file_holders(
+    app: &App,
+    ui: &AdminUi<'_>,
+    view: &DatasetView,
+) -> Result<Vec<FileReplicas>, ApiError> {
     match app.replica_reporter(ui.language()) {
         Ok(mut reporter) => Ok(reporter.dataset(view, Coverage::Newest)?.files),
         Err(_) => Ok(Vec::new()),
@@ -138,7 +159,7 @@ fn copies(app: &App, ui: &AdminUi<'_>, view: &DatasetView) -> Result<Vec<FileRep
 }
 
 /// Lists what DCAT-AP-SE asks of the description, with links to the fields. Reads the disk.
-fn to_improve(index: &Index, ui: &AdminUi<'_>, view: &DatasetView) -> Html {
+fn suggested_improvements(index: &Index, ui: &AdminUi<'_>, view: &DatasetView) -> Html {
     // Only the agency's own datasets have a form.
     let Ok((described, existing)) = own_dataset(index, view.summary.id) else { return html! {} };
     let address = ui.path_with("/share/dataset", [("of", &*view.summary.id.to_string())]);
@@ -214,15 +235,15 @@ pub(super) fn list(ui: &AdminUi<'_>, view: &DatasetView, copies: &[FileReplicas]
         @if view.files.is_empty() { p { (ui.text(msg::NO_FILES)) } } @else {
             ul.own.own-files { @for file in &view.files { li {
                 @let newest = file.newest();
-                @let held = newest.and_then(|edition| copies.iter().find(|held| edition.file == held.edition));
+                @let replicas = newest.and_then(|edition| copies.iter().find(|replicas| edition.file == replicas.edition));
                 div {
                     a href=(files::address(view, file)) { (file.name) }
                     @if let Some(table) = newest.and_then(|edition| edition.tables.first()) {
                         div.quiet { (rows(ui.frame, table.rows)) }
                     }
-                    @if let Some(held) = held {
-                        p.quiet.holders { (holders::summary(ui.language(), held)) }
-                        (holders::names(ui.language(), held))
+                    @if let Some(replicas) = replicas {
+                        p.quiet.holders { (holders::summary(ui.language(), replicas)) }
+                        (holders::names(ui.language(), replicas))
                     }
                 }
                 (review_form(ui, view, file))

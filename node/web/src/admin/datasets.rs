@@ -37,7 +37,7 @@ pub(super) const REASON_CHARS_MAX: usize = 1_000;
 /// Lists the agency's datasets, and the withdrawals that an earlier release left unsigned.
 pub(super) async fn list(app: App, signed: SignedIn) -> Response {
     if let Some((field, label)) = field_for(signed.language(), &signed.param("lacks")) {
-        return lacking(app, signed, field, label).await;
+        return datasets_lacking(app, signed, field, label).await;
     }
 
     let words = signed.param("q");
@@ -79,25 +79,25 @@ pub(super) async fn list(app: App, signed: SignedIn) -> Response {
 }
 
 /// Lists the datasets in which a field is empty, each with a link to that field.
-async fn lacking(app: App, signed: SignedIn, field: String, label: Words) -> Response {
+async fn datasets_lacking(app: App, signed: SignedIn, field: String, label: Words) -> Response {
     let indicator = signed.param("lacks");
-    let shown = signed.show(app.clone(), move |index, ui| {
+    let rendering = signed.show(app.clone(), move |index, ui| {
         let datasets = app.reporter().lacking(&indicator)?;
         let title = format!("{}: {}", ui.text(msg::TO_FILL_IN), ui.text(label));
         let main = html! {
             h1 { (title) }
             p.count { (ui.text(msg::FOUND)) " " (datasets.len()) }
             ul.own { @for id in datasets.iter().take(LISTED_MAX).map(EntityId::to_string) { li {
-                @let name = own_entry(index, &id)?.1;
+                @let (_, name) = own_entry(index, &id)?;
                 @let form = ui.path_with("/share/dataset", [("of", &*id), ("open", &field)]);
                 div { (name) }
                 (ui.link_button(&format!("{form}#{field}"), msg::CHANGE, &name))
             } } }
             @if datasets.len() > LISTED_MAX { p { (ui.text(super::held::MORE)) } }
         };
-        Ok(ui.around(&title, "/share/datasets", &main))
+        Ok(ui.in_layout(&title, "/share/datasets", &main))
     });
-    shown.await
+    rendering.await
 }
 
 struct DatasetsView {
@@ -111,39 +111,39 @@ struct DatasetsView {
     found: Option<SearchPage>,
 }
 
-fn page(ui: &AdminUi<'_>, shown: &DatasetsView) -> Html {
-    let hits = shown.found.as_ref().map_or(&[][..], |found| &found.datasets);
-    let total = shown.found.as_ref().map_or(0, |found| found.total);
+fn page(ui: &AdminUi<'_>, view: &DatasetsView) -> Html {
+    let hits = view.found.as_ref().map_or(&[][..], |found| &found.datasets);
+    let total = view.found.as_ref().map_or(0, |found| found.total);
     let main = html! {
         h1 { (ui.text(msg::OWN)) }
-        (done(ui, shown))
-        (waiting(ui, &shown.waiting))
+        (action_result(ui, view))
+        (unsigned_withdrawals(ui, &view.waiting))
         form.search role="search" action="/share/datasets" {
             input type="hidden" name="lang" value=(ui.language().tag());
-            input type="search" name="q" value=(shown.words) aria-label=(ui.text(msg::SEARCH_OWN))
+            input type="search" name="q" value=(view.words) aria-label=(ui.text(msg::SEARCH_OWN))
                 placeholder=(ui.text(msg::SEARCH_OWN));
             button type="submit" { (ui.text(general::SEARCH_BUTTON)) }
         }
         @if hits.is_empty() {
-            p { (ui.text(if shown.words.is_empty() { msg::NONE_OWN } else { msg::NOTHING_OWN })) }
+            p { (ui.text(if view.words.is_empty() { msg::NONE_OWN } else { msg::NOTHING_OWN })) }
         } @else {
             p.count { (ui.text(msg::FOUND)) " " (ui.language().number(total)) }
-            ul.own { @for hit in hits { li { (row(ui, hit, &shown.waiting)) } } }
+            ul.own { @for hit in hits { li { (dataset_row(ui, hit, &view.waiting)) } } }
         }
-        @if let Some(next) = shown.found.as_ref().and_then(|found| found.next.as_deref()) {
+        @if let Some(next) = view.found.as_ref().and_then(|found| found.next.as_deref()) {
             p {
-                a href=(ui.path_with("/share/datasets", [("q", shown.words.as_str()), ("after", next)])) {
+                a href=(ui.path_with("/share/datasets", [("q", view.words.as_str()), ("after", next)])) {
                     (ui.text(general::NEXT_PAGE))
                 }
             }
         }
     };
-    ui.around(ui.text(msg::OWN), "/share/datasets", &main)
+    ui.in_layout(ui.text(msg::OWN), "/share/datasets", &main)
 }
 
 /// Reports the result of the last action.
-fn done(ui: &AdminUi<'_>, shown: &DatasetsView) -> Html {
-    let notice = match shown.done.as_str() {
+fn action_result(ui: &AdminUi<'_>, view: &DatasetsView) -> Html {
+    let notice = match view.done.as_str() {
         "published" => msg::PUBLISHED,
         "unchanged" => msg::UNCHANGED,
         "undone" => msg::UNDONE,
@@ -154,24 +154,26 @@ fn done(ui: &AdminUi<'_>, shown: &DatasetsView) -> Html {
     html! {
         p.done role="status" {
             "✓ " (ui.text(notice))
-            @if let Some(id) = shown.id {
+            @if let Some(id) = view.id {
                 " " a href=(ui.path(&format!("/dataset/{id}"))) { (ui.text(msg::VIEW)) }
             }
         }
-        @for one in &shown.followed { p { (combined_link(ui, one)) } }
-        @for one in &shown.campaigns { p { (ui.text(network::CAMPAIGN)) ": " (campaigns::link(ui.frame, one)) } }
+        @for specification in &view.followed { p { (combined_link(ui, specification)) } }
+        @for campaign in &view.campaigns {
+            p { (ui.text(network::CAMPAIGN)) ": " (campaigns::link(ui.frame, campaign)) }
+        }
     }
 }
 
-fn row(ui: &AdminUi<'_>, hit: &DatasetSummary, waiting: &[Postponed]) -> Html {
+fn dataset_row(ui: &AdminUi<'_>, hit: &DatasetSummary, waiting: &[Postponed]) -> Html {
     let language = ui.language();
     let (title, lang) = ui.frame.title(&hit.title);
     let id = hit.id.to_string();
     let is_postponed = waiting.iter().any(|postponed| postponed.id == hit.id);
-    let action =
+    let action_link =
         |path, key, label| ui.link_button(&ui.path_with(path, [(key, id.as_str())]), label, &title);
-    let has_page = hit.kind == DatasetKind::Dataset && ui.may_open(super::files::PATH);
-    let href = if has_page {
+    let has_staff_page = hit.kind == DatasetKind::Dataset && ui.may_open(super::files::PATH);
+    let href = if has_staff_page {
         ui.path_with(super::files::PATH, [("dataset", &*id)])
     } else {
         ui.path(&format!("/dataset/{id}"))
@@ -185,30 +187,30 @@ fn row(ui: &AdminUi<'_>, hit: &DatasetSummary, waiting: &[Postponed]) -> Html {
             }
         }
         div.actions {
-            @if has_page {
-                (action("/share/files", "dataset", files::UPDATE_DATA))
-                (action("/share/dataset", "of", msg::CHANGE))
+            @if has_staff_page {
+                (action_link("/share/files", "dataset", files::UPDATE_DATA))
+                (action_link("/share/dataset", "of", msg::CHANGE))
             } @else if !is_postponed && ui.may_open("/share/withdraw") {
-                (action("/share/withdraw", "id", msg::WITHDRAW))
+                (action_link("/share/withdraw", "id", msg::WITHDRAW))
             }
         }
     }
 }
 
 /// Lists the unsigned withdrawals, with buttons to confirm or cancel them.
-fn waiting(ui: &AdminUi<'_>, waiting: &[Postponed]) -> Html {
+fn unsigned_withdrawals(ui: &AdminUi<'_>, waiting: &[Postponed]) -> Html {
     html! {
         @if !waiting.is_empty() {
             section.pending aria-labelledby="pending" {
                 h2 #pending { (ui.text(msg::PENDING)) }
-                ul.own { @for one in waiting { li { (pending(ui, one)) } } }
+                ul.own { @for withdrawal in waiting { li { (unsigned_withdrawal(ui, withdrawal)) } } }
             }
         }
     }
 }
 
 /// Shows a withdrawal that failed or was interrupted, with buttons to cancel or resume it.
-fn pending(ui: &AdminUi<'_>, withdrawal: &Postponed) -> Html {
+fn unsigned_withdrawal(ui: &AdminUi<'_>, withdrawal: &Postponed) -> Html {
     let button = |path: &str, name: Words, class: &str| {
         ui.form(path, &[("id", &withdrawal.id)], &html! {
             button class=(class) type="submit" { (ui.text(name)) span.hidden { " " (withdrawal.title) } }
@@ -266,7 +268,7 @@ pub(super) async fn confirm(app: App, signed: SignedIn) -> Response {
                     (ui.submit_or_cancel(msg::WITHDRAW, "/share/datasets"))
                 }))
             };
-            Ok(ui.around(ui.text(msg::WITHDRAW_TITLE), "/share/datasets", &main))
+            Ok(ui.in_layout(ui.text(msg::WITHDRAW_TITLE), "/share/datasets", &main))
         })
         .await
 }
@@ -286,17 +288,17 @@ fn own_entry(index: &dela_core::query::Index, name: &str) -> Result<(EntityId, S
 /// Withdraws a dataset.
 pub(super) async fn withdraw(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let index = app.index.clone();
-    let name = fields.one("id").to_owned();
+    let name = fields.value("id").to_owned();
     let (id, _) = run_blocking(move || own_entry(&index, &name)).await?;
     withdraw_now(app, id, fields.trimmed("reason", REASON_CHARS_MAX), signed.language()).await
 }
 
 /// Confirms an unsigned withdrawal.
 pub(super) async fn resume(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let id = id_of(fields.one("id"))?;
+    let id = id_of(fields.value("id"))?;
     let mut waiting = app.withdrawals.iter().flat_map(Withdrawals::list);
-    let Some(pending) = waiting.find(|one| one.id == id) else {
-        return redirect(signed.language(), "/share/datasets", [("done", "unchanged")], "");
+    let Some(pending) = waiting.find(|withdrawal| withdrawal.id == id) else {
+        return redirect(signed.language(), "/share/datasets", [("done", "unchanged")]);
     };
     withdraw_now(app, id, pending.reason, signed.language()).await
 }
@@ -313,14 +315,14 @@ async fn withdraw_now(app: App, id: EntityId, reason: String, language: Language
         forget_pending(node, id).await
     };
     run_to_completion(withdraw).await?;
-    redirect(language, "/share/datasets", [("done", "withdrawn")], "")
+    redirect(language, "/share/datasets", [("done", "withdrawn")])
 }
 
 /// Cancels an unsigned withdrawal.
 pub(super) async fn undo(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let is_undone = forget_pending(app, id_of(fields.one("id"))?).await?;
+    let is_undone = forget_pending(app, id_of(fields.value("id"))?).await?;
     let done = if is_undone { "undone" } else { "too-late" };
-    redirect(signed.language(), "/share/datasets", [("done", done)], "")
+    redirect(signed.language(), "/share/datasets", [("done", done)])
 }
 
 /// Takes a dataset off the list of unsigned withdrawals, and returns whether it was there.

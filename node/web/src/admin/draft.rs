@@ -38,7 +38,7 @@ pub(super) struct SavedDraft {
     /// The values in the form.
     pub(super) draft: Draft,
     /// The published dataset that it edits, if any.
-    pub(super) of: Option<BaseRevision>,
+    pub(super) base: Option<BaseRevision>,
     /// The file that is shared with it.
     pub(super) file: Option<WaitingFile>,
 }
@@ -53,11 +53,11 @@ pub(super) struct BaseRevision {
 /// The result of validating a draft.
 pub(super) enum Outcome {
     /// The description to publish, and the fields that the form cannot edit.
-    Made(Box<Description>, ReadOnlyFields),
+    Valid(Box<Description>, ReadOnlyFields),
     /// Some fields are invalid.
     Faults(Vec<FieldFault>),
     /// Somebody else changed the dataset after the draft was opened.
-    Moved,
+    Stale,
 }
 
 /// The fields that a dataset's form cannot edit, so that findings do not link to them.
@@ -150,16 +150,18 @@ impl SavedDraft {
     /// Returns the language of the form's main fields: that of the page, unless only the other
     /// language has a title.
     pub(super) fn main_language(&self, page: Language) -> Language {
-        match (self.draft.title_sv.trim().is_empty(), self.draft.title_en.trim().is_empty()) {
-            (false, true) => Language::Swedish,
-            (true, false) => Language::English,
+        let has_swedish_title = !self.draft.title_sv.trim().is_empty();
+        let has_english_title = !self.draft.title_en.trim().is_empty();
+        match (has_swedish_title, has_english_title) {
+            (true, false) => Language::Swedish,
+            (false, true) => Language::English,
             _ => page,
         }
     }
 
     /// Returns the files that the dataset will share: the published ones and the one that waits.
     pub(super) fn files(&self, index: &Index) -> Result<Vec<DataFile>, ApiError> {
-        let published = self.of.map(|of| index.editions(&index.own(), &of.id)).transpose()?;
+        let published = self.base.map(|base| index.editions(&index.own(), &base.id)).transpose()?;
         let mut files = published.flatten().map_or_default(|editions| editions.files);
         files.extend(self.file.as_ref().map(WaitingFile::listed));
         Ok(files)
@@ -206,11 +208,11 @@ impl SavedDraft {
 
     /// Returns the values to publish. DCAT-AP requires a description, so a dataset with files has
     /// its title in that place until the publisher writes one. Reads the disk.
-    fn completed(&self, index: &Index) -> Result<Draft, ApiError> {
+    fn with_default_description(&self, index: &Index) -> Result<Draft, ApiError> {
         let mut draft = self.draft.clone();
-        let is_empty =
-            [&draft.description_sv, &draft.description_en].map(|it| it.trim().is_empty());
-        if is_empty == [true; 2] && !self.files(index)?.is_empty() {
+        let lacks_description =
+            draft.description_sv.trim().is_empty() && draft.description_en.trim().is_empty();
+        if lacks_description && !self.files(index)?.is_empty() {
             draft.description_sv.clone_from(&draft.title_sv);
             draft.description_en.clone_from(&draft.title_en);
         }
@@ -222,32 +224,34 @@ impl SavedDraft {
     pub(super) fn outcome(&self, index: &Index, language: Language) -> Result<Outcome, ApiError> {
         let own = index.own();
         let language = self.main_language(language);
-        let draft = &self.completed(index)?;
+        let draft = &self.with_default_description(index)?;
 
         let mut read_only = ReadOnlyFields::default();
-        let made = if let Some(of) = self.of {
-            let (described, existing) = own_dataset(index, of.id)?;
-            if described.record.id() != of.record {
-                return Ok(Outcome::Moved);
+        let description = if let Some(base) = self.base {
+            let (described, existing) = own_dataset(index, base.id)?;
+            if described.record.id() != base.record {
+                return Ok(Outcome::Stale);
             }
             read_only = ReadOnlyFields::new(&described.description, existing.kept(draft));
             existing.edited(draft, None)
         } else {
-            Self::composed(index, draft)?
+            Self::compose_new(index, draft)?
         };
-        let made = made.and_then(|made| with_publisher(made, draft, &profile_iri(&own)));
+        let description = description
+            .and_then(|description| with_publisher(description, draft, &profile_iri(&own)));
 
-        match made {
+        match description {
             Ok(description) => {
                 let joins = Vec::from_iter(self.file.as_ref().and_then(|file| file.joins.clone()));
-                Ok(Outcome::Made(Box::new(with_conforms_to(description, &joins)?), read_only))
+                Ok(Outcome::Valid(Box::new(with_conforms_to(description, &joins)?), read_only))
             }
             Err(EditError::Fields(mut faults)) => {
-                // A title would have served as the description.
-                let is_optional = !self.files(index)?.is_empty();
-                faults.retain(|fault| {
-                    !(is_optional && fault.field == "description" && fault.fault == Fault::Missing)
-                });
+                // With files, a title would have served as the description.
+                if !self.files(index)?.is_empty() {
+                    faults.retain(|fault| {
+                        fault.field != "description" || fault.fault != Fault::Missing
+                    });
+                }
                 Ok(Outcome::Faults(in_fields_of(language, faults)))
             }
             Err(EditError::Description(_)) => {
@@ -263,22 +267,28 @@ impl SavedDraft {
     }
 
     /// Composes a new dataset with the agency's usual publisher. Reads the disk.
-    fn composed(index: &Index, draft: &Draft) -> Result<Result<Description, EditError>, ApiError> {
+    fn compose_new(
+        index: &Index,
+        draft: &Draft,
+    ) -> Result<Result<Description, EditError>, ApiError> {
         let own = index.own();
         let issuer = defaults::issuer(index, draft)?;
-        let is_unknown = matches!(&issuer, Issuer::Known { triples, .. } if triples.is_empty());
-        let (made, mut faults) = match composed(draft, &issuer, &own) {
+        let is_publisher_unknown =
+            matches!(&issuer, Issuer::Known { triples, .. } if triples.is_empty());
+        // Faults in fields are collected, so that the form shows them with the two below.
+        let (composition, mut faults) = match composed(draft, &issuer, &own) {
             Err(EditError::Fields(faults)) => (None, faults),
-            made => (Some(made), Vec::new()),
+            composition => (Some(composition), Vec::new()),
         };
-        if made.is_some() && is_published(index, EntityId::of(&own, &iri_for(draft, &own)))? {
+        if composition.is_some() && is_published(index, EntityId::of(&own, &iri_for(draft, &own)))?
+        {
             faults.push(FieldFault::new("title", Fault::Taken));
         }
-        if is_unknown && draft.publisher_name.trim().is_empty() {
+        if is_publisher_unknown && draft.publisher_name.trim().is_empty() {
             faults.push(FieldFault::new("publisher_name", Fault::Missing));
         }
-        Ok(match made {
-            Some(made) if faults.is_empty() => made,
+        Ok(match composition {
+            Some(composition) if faults.is_empty() => composition,
             _ => Err(EditError::Fields(faults)),
         })
     }

@@ -8,8 +8,8 @@ use dela_core::query::{DatasetName, Index};
 use dela_http::request::run_to_completion;
 use dela_http::{App, url};
 use dela_protocol::api::DatasetView;
-use dela_protocol::edition::DataFile;
-use dela_protocol::id::FileId;
+use dela_protocol::edition::{DataFile, Edition};
+use dela_protocol::id::{EntityId, FileId};
 use maud::{Html, html};
 
 use super::AdminUi;
@@ -83,7 +83,7 @@ pub(super) async fn kept_page(app: App, signed: SignedIn) -> PageResult {
     let done = signed.param("done");
     let id = own_dataset(&app, &dataset, signed.language()).await?;
     let publisher = app.publisher.clone();
-    let make = move |index: &Index, ui: &AdminUi<'_>| {
+    let render = move |index: &Index, ui: &AdminUi<'_>| {
         let view = index.dataset(&DatasetName::Id(id))?;
         let file = view.files.iter().find(|file| file.name == name).ok_or_else(page_not_found)?;
         let mut kept = publisher.kept_editions(id)?;
@@ -103,41 +103,57 @@ pub(super) async fn kept_page(app: App, signed: SignedIn) -> PageResult {
                     a href={ (address(&view, file)) "?edition=" (edition.file) } { (moment(edition.issued_at)) }
                     @if is_kept { " " span.tag { (ui.text(IS_KEPT)) } }
                 }
-                @if is_kept || has_room { (ui.form(
-                    KEPT_PATH,
-                    &[("dataset", &id), ("name", &name), ("edition", &edition.file), ("is_kept", &if is_kept { "no" } else { "yes" })],
-                    &ui.button(if is_kept { STOP_KEEPING } else { KEEP }, &moment(edition.issued_at)),
-                )) }
+                @if is_kept || has_room { (toggle_kept_form(ui, id, &name, edition, is_kept)) }
             } } }
         };
-        Ok(ui.around(ui.text(KEEP_TITLE), "/share/datasets", &main))
+        Ok(ui.in_layout(ui.text(KEEP_TITLE), "/share/datasets", &main))
     };
-    Ok(signed.show(app, make).await)
+    Ok(signed.show(app, render).await)
+}
+
+fn toggle_kept_form(
+    ui: &AdminUi<'_>,
+    dataset: EntityId,
+    name: &str,
+    edition: &Edition,
+    is_kept: bool,
+) -> Html {
+    let (label, will_be_kept) = if is_kept { (STOP_KEEPING, "no") } else { (KEEP, "yes") };
+    ui.form(
+        KEPT_PATH,
+        &[
+            ("dataset", &dataset),
+            ("name", &name),
+            ("edition", &edition.file),
+            ("is_kept", &will_be_kept),
+        ],
+        &ui.button(label, &moment(edition.issued_at)),
+    )
 }
 
 /// Keeps an edition from expiring, or stops keeping it.
 pub(super) async fn keep(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let language = signed.language();
-    let dataset = fields.one("dataset");
-    let name = fields.one("name");
-    let edition = fields.one("edition").parse::<FileId>().map_err(|_| csrf_failure(language))?;
+    let dataset = fields.value("dataset");
+    let name = fields.value("name");
+    let edition = fields.value("edition").parse::<FileId>().map_err(|_| csrf_failure(language))?;
     let id = own_dataset(&app, dataset, language).await?;
 
     let file = name.to_owned();
-    let is_kept = fields.one("is_kept") == "yes";
+    let is_kept = fields.value("is_kept") == "yes";
     let work = async move { app.publisher.keep_edition(id, file, edition, is_kept).await };
     run_to_completion(Box::pin(work)).await?;
-    redirect(language, KEPT_PATH, [("dataset", dataset), ("name", name), ("done", "yes")], "")
+    redirect(language, KEPT_PATH, [("dataset", dataset), ("name", name), ("done", "yes")])
 }
 
 /// Makes an earlier edition current.
 pub(super) async fn make_current(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let language = signed.language();
-    let dataset = fields.one("dataset");
-    let edition = fields.one("edition").parse::<FileId>().map_err(|_| csrf_failure(language))?;
+    let dataset = fields.value("dataset");
+    let edition = fields.value("edition").parse::<FileId>().map_err(|_| csrf_failure(language))?;
     let id = own_dataset(&app, dataset, language).await?;
-    let name = fields.one("name").to_owned();
+    let name = fields.value("name").to_owned();
     let work = async move { app.publisher.go_back(id, &name, edition, language).await };
     run_to_completion(Box::pin(work)).await?;
-    redirect(language, PATH, [("dataset", dataset), ("done", "current")], "")
+    redirect(language, PATH, [("dataset", dataset), ("done", "current")])
 }

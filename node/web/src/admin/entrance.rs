@@ -7,7 +7,7 @@ use dela_protocol::limits::SHARED_FILE_BYTES_MAX;
 use maud::{Html, html};
 
 use super::auth::SignedIn;
-use super::files::Chosen;
+use super::files::UploadTarget;
 use super::layout::csrf_field;
 use super::{AdminUi, jobs, review};
 use crate::components::layout::Frame;
@@ -19,26 +19,31 @@ pub(super) const PATH: &str = "/share/dataset/new";
 pub(super) async fn page(app: App, signed: SignedIn) -> Response {
     let draft = signed.param("draft");
     let lacks_file = signed.param("done") == "none";
-    let make = move |_: &_, ui: &AdminUi<'_>| {
+    let render = move |_: &_, ui: &AdminUi<'_>| {
         let title =
             ui.text(if draft.is_empty() { general::NEW_DATASET } else { msg::CHOOSE_OTHER });
         let main = html! {
             h1 { (title) }
-            (form(ui.frame, ui.csrf_token, Chosen::Draft(&draft), lacks_file))
+            (form(ui.frame, ui.csrf_token, UploadTarget::Draft(&draft), lacks_file))
             @if draft.is_empty() {
                 p { a #describe href=(ui.path("/share/dataset")) { (ui.text(msg::DESCRIBE_ONLY)) } }
             } @else {
                 p { a href=(ui.path_with(review::PATH, [("draft", draft.as_str())])) { (ui.text(admin::CANCEL)) } }
             }
         };
-        Ok(ui.around(title, PATH, &main))
+        Ok(ui.in_layout(title, PATH, &main))
     };
-    signed.show(app, make).await
+    signed.show(app, render).await
 }
 
 /// Shows the form, which also takes a file that is dropped on the page. `lacks_file` is set if it
 /// was sent without one.
-pub(super) fn form(frame: &Frame, secret: &Secret, chosen: Chosen<'_>, lacks_file: bool) -> Html {
+pub(super) fn form(
+    frame: &Frame,
+    secret: &Secret,
+    chosen: UploadTarget<'_>,
+    lacks_file: bool,
+) -> Html {
     form_for(frame, secret, chosen, None, lacks_file)
 }
 
@@ -46,19 +51,19 @@ pub(super) fn form(frame: &Frame, secret: &Secret, chosen: Chosen<'_>, lacks_fil
 pub(super) fn form_for(
     frame: &Frame,
     secret: &Secret,
-    chosen: Chosen<'_>,
+    chosen: UploadTarget<'_>,
     specification: Option<&str>,
     lacks_file: bool,
 ) -> Html {
     let (field, id) = chosen.pair();
-    let following = specification.map(|id| ("specification", id));
-    let fetch_url = frame.url(jobs::address::PATH, following);
+    let specification_parameter = specification.map(|id| ("specification", id));
+    let fetch_url = frame.url(jobs::address::PATH, specification_parameter);
     let other_sources =
-        frame.url(jobs::connect::PATH, [chosen.pair()].into_iter().chain(following));
+        frame.url(jobs::connect::PATH, [chosen.pair()].into_iter().chain(specification_parameter));
     let urlencoded = "application/x-www-form-urlencoded";
 
     html! {
-        form.drop method="post" enctype="multipart/form-data" action=(frame.url("/share/files/send", following))
+        form.drop method="post" enctype="multipart/form-data" action=(frame.url("/share/files/send", specification_parameter))
             data-drop data-bytes-max=(SHARED_FILE_BYTES_MAX) data-too-large=(frame.text(msg::TOO_LARGE_TEXT)) {
             (csrf_field(secret))
             input type="hidden" name=(field) value=(id);

@@ -25,7 +25,7 @@ pub(super) struct Fields<'a> {
 
 /// The name, label and value of a form field.
 #[derive(Clone, Copy)]
-pub(super) struct Line<'a> {
+pub(super) struct Input<'a> {
     pub(super) name: &'a str,
     pub(super) label: Words,
     pub(super) hint: Option<Words>,
@@ -38,7 +38,7 @@ pub(super) struct Line<'a> {
     pub(super) required: bool,
 }
 
-impl<'a> Line<'a> {
+impl<'a> Input<'a> {
     /// Creates an optional text field.
     pub(super) const fn new(name: &'a str, label: Words, value: &'a str) -> Self {
         Self { name, label, hint: None, value, kind: "text", autocomplete: "off", required: false }
@@ -105,68 +105,68 @@ impl Fields<'_> {
     }
 
     /// Puts a field's label, hint and error above its control, unless the field is read-only.
-    fn labelled(&self, line: &Line<'_>, control: &Html) -> Html {
-        if let Some(kept) = self.kept(line.name) {
-            return self.unchanged(line.name, line.label, kept);
+    fn labelled(&self, input: &Input<'_>, control: &Html) -> Html {
+        if let Some(kept) = self.kept(input.name) {
+            return self.unchanged(input.name, input.label, kept);
         }
         html! {
             div.field {
-                label for=(line.name) {
-                    (self.text(line.label))
-                    @if line.required { span aria-hidden="true" { " *" } }
+                label for=(input.name) {
+                    (self.text(input.label))
+                    @if input.required { span aria-hidden="true" { " *" } }
                 }
-                (self.beside(line.name, line.hint))
+                (self.beside(input.name, input.hint))
                 (control)
             }
         }
     }
 
     /// Shows a single-line text input.
-    pub(super) fn line(&self, line: Line<'_>) -> Html {
-        let name = line.name;
+    pub(super) fn input(&self, input: Input<'_>) -> Html {
+        let name = input.name;
         let control = html! {
-            input id=(name) name=(name) type="text" inputmode=(line.kind) value=(line.value)
-                pattern=[(line.kind == "numeric").then_some(WHOLE_NUMBER)]
-                autocomplete=(line.autocomplete)
-                aria-required=[line.required.then_some("true")]
+            input id=(name) name=(name) type="text" inputmode=(input.kind) value=(input.value)
+                pattern=[(input.kind == "numeric").then_some(WHOLE_NUMBER)]
+                autocomplete=(input.autocomplete)
+                aria-required=[input.required.then_some("true")]
                 aria-invalid=[self.fault(name).map(|_| "true")]
-                aria-describedby=[self.described_by(name, line.hint.is_some())];
+                aria-describedby=[self.described_by(name, input.hint.is_some())];
         };
-        self.labelled(&line, &control)
+        self.labelled(&input, &control)
     }
 
     /// Shows a text area.
-    pub(super) fn area(&self, line: Line<'_>, rows: u8) -> Html {
-        let name = line.name;
+    pub(super) fn textarea(&self, input: Input<'_>, rows: u8) -> Html {
+        let name = input.name;
         let control = html! {
             // Browsers drop the first line break of a text area.
             textarea id=(name) name=(name) rows=(rows)
-                aria-required=[line.required.then_some("true")]
+                aria-required=[input.required.then_some("true")]
                 aria-invalid=[self.fault(name).map(|_| "true")]
-                aria-describedby=[self.described_by(name, line.hint.is_some())] {
-                "\n" (line.value)
+                aria-describedby=[self.described_by(name, input.hint.is_some())] {
+                "\n" (input.value)
             }
         };
-        self.labelled(&line, &control)
+        self.labelled(&input, &control)
     }
 
     /// Shows a drop-down list.
-    pub(super) fn select(&self, line: Line<'_>, options: &[(&str, &str)]) -> Html {
-        let name = line.name;
-        let is_listed = options.iter().any(|(value, _)| *value == line.value);
+    pub(super) fn select(&self, input: Input<'_>, options: &[(&str, &str)]) -> Html {
+        let name = input.name;
+        let is_listed = options.iter().any(|(value, _)| *value == input.value);
         let control = html! {
             select id=(name) name=(name)
-                aria-required=[line.required.then_some("true")]
+                aria-required=[input.required.then_some("true")]
                 aria-invalid=[self.fault(name).map(|_| "true")]
-                aria-describedby=[self.described_by(name, line.hint.is_some())] {
+                aria-describedby=[self.described_by(name, input.hint.is_some())] {
                 @for (value, label) in options {
-                    option value=(value) selected[*value == line.value] { (label) }
+                    option value=(value) selected[*value == input.value] { (label) }
                 }
                 // A published value that is not among the options is preserved.
-                @if !is_listed { option value=(line.value) selected { (line.value) } }
+                @if !is_listed { option value=(input.value) selected { (input.value) } }
             }
         };
-        self.labelled(&line, &control)
+        self.labelled(&input, &control)
     }
 
     /// Shows radio buttons. Each option has a value, a label and an optional explanation.
@@ -186,18 +186,18 @@ impl Fields<'_> {
             fieldset.field aria-describedby=[self.described_by(name, hint.is_some())] {
                 legend { (self.text(legend)) }
                 (self.beside(name, hint))
-                @for (number, (option, label, means)) in options.iter().enumerate() {
+                @for (number, (option, label, explanation)) in options.iter().enumerate() {
                     // The first button's id is the field's name, so that the error summary links to
                     // it.
                     @let id = if number == 0 { name.to_owned() } else { format!("{name}-{number}") };
                     div.choice {
                         input id=(id) type="radio" name=(name) value=(option)
                             checked[*option == value]
-                            aria-describedby=[means.map(|_| format!("{id}-means"))];
+                            aria-describedby=[explanation.map(|_| format!("{id}-means"))];
                         div {
                             label for=(id) { (self.text(*label)) }
-                            @if let Some(means) = means {
-                                p.hint id=(format!("{id}-means")) { (self.text(*means)) }
+                            @if let Some(explanation) = explanation {
+                                p.hint id=(format!("{id}-means")) { (self.text(*explanation)) }
                             }
                         }
                     }
@@ -231,7 +231,7 @@ pub(super) fn values(kept: &Kept) -> Html {
 }
 
 /// Returns the message for a required field that is empty.
-fn missing(field: &str) -> Words {
+fn missing_value_message(field: &str) -> Words {
     match Draft::in_distribution(field).map_or(field, |(_, part)| part) {
         "title_sv" | "title_en" => msg::MISSING_TITLE,
         "description_sv" | "description_en" => msg::MISSING_DESCRIPTION,
@@ -248,7 +248,7 @@ fn missing(field: &str) -> Words {
 fn fault_text(language: Language, fault: &FieldFault) -> String {
     let text = |words: Words| words.text(language);
     match fault.fault {
-        Fault::Missing => text(missing(&fault.field)).to_owned(),
+        Fault::Missing => text(missing_value_message(&fault.field)).to_owned(),
         Fault::WebAddress => text(msg::WEB_ADDRESS).to_owned(),
         Fault::Email => text(msg::EMAIL).to_owned(),
         Fault::Telephone => text(msg::TELEPHONE).to_owned(),
@@ -256,8 +256,8 @@ fn fault_text(language: Language, fault: &FieldFault) -> String {
         Fault::EndsBeforeItBegins => text(msg::ENDS_BEFORE).to_owned(),
         Fault::Unknown => text(msg::UNKNOWN).to_owned(),
         Fault::OrganisationNumber => text(msg::NUMBER).to_owned(),
-        Fault::TooLong(most) => format!("{} {most}", text(msg::TOO_LONG)),
-        Fault::TooMany(most) => format!("{} {most}", text(msg::TOO_MANY)),
+        Fault::TooLong(limit) => format!("{} {limit}", text(msg::TOO_LONG)),
+        Fault::TooMany(limit) => format!("{} {limit}", text(msg::TOO_MANY)),
         Fault::Taken => text(msg::TAKEN).to_owned(),
         Fault::TooMuch => text(msg::TOO_MUCH).to_owned(),
     }

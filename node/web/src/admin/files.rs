@@ -19,7 +19,7 @@ use dela_protocol::id::EntityId;
 
 use super::auth::{Fields, SignedIn, Submitted, begin_upload, csrf_failure, run_blocking};
 use super::draft::SavedDraft;
-use super::layout::{redirect, reject_with};
+use super::layout::{redirect, redirect_to_fragment, reject_with};
 use super::waiting::{Arrival, Placement, WaitingFile};
 use super::{entrance, jobs, removal, review, unpublished, updating};
 use crate::admin::Workspaces as _;
@@ -45,14 +45,14 @@ const REVIEWS_MAX: usize = 4;
 
 /// The dataset that an upload belongs to.
 #[derive(Debug, Clone, Copy)]
-pub(super) enum Chosen<'a> {
+pub(super) enum UploadTarget<'a> {
     /// A published dataset.
     Dataset(&'a str),
     /// A draft. An empty id starts a new one.
     Draft(&'a str),
 }
 
-impl<'a> Chosen<'a> {
+impl<'a> UploadTarget<'a> {
     /// Returns the target that a form or a URL names in one of its two fields.
     pub(super) const fn from_fields(dataset: &'a str, draft: &'a str) -> Self {
         if dataset.is_empty() { Self::Draft(draft) } else { Self::Dataset(dataset) }
@@ -83,7 +83,7 @@ pub(super) fn not_public(language: Language) -> Rejection {
 }
 
 /// Reads the start of a text field. The body of an upload has no small limit of its own.
-async fn short_text(mut field: Field<'_>) -> String {
+async fn read_short_text(mut field: Field<'_>) -> String {
     let mut bytes = Vec::new();
     while bytes.len() < TEXT_BYTES_MAX
         && let Ok(Some(chunk)) = field.chunk().await
@@ -104,10 +104,11 @@ pub(super) async fn send(app: App, request: Request) -> PageResult {
     // address.
     let (is_draft, id) = match form.next_field().await {
         Ok(Some(field)) if matches!(field.name(), Some("dataset" | "draft")) => {
-            (field.name() == Some("draft"), short_text(field).await)
+            (field.name() == Some("draft"), read_short_text(field).await)
         }
         _ => return Err(csrf_failure(language)),
     };
+    let target = if is_draft { UploadTarget::Draft(&id) } else { UploadTarget::Dataset(&id) };
     let Ok(Some(field)) = form.next_field().await else { return Err(csrf_failure(language)) };
     let name = field.file_name().unwrap_or_default().to_owned();
     let specification = signed.param("specification");
@@ -116,32 +117,20 @@ pub(super) async fn send(app: App, request: Request) -> PageResult {
     if name.is_empty() {
         drop(field);
         let address = match form.next_field().await {
-            Ok(Some(field)) if field.name() == Some("address") => short_text(field).await,
+            Ok(Some(field)) if field.name() == Some("address") => read_short_text(field).await,
             _ => String::new(),
         };
-        if !address.trim().is_empty() {
-            let target = if is_draft { "draft" } else { "dataset" };
-            let fields = Fields::from_query(&url::query([(target, &*id), ("address", &address)]));
-            return Box::pin(jobs::address::identify(app, Submitted { signed, fields })).await;
+        if address.trim().is_empty() {
+            return redirect_without_file(language, target, &specification);
         }
-        return match (is_draft, id.as_str()) {
-            _ if !specification.is_empty() => redirect(
-                language,
-                super::suggestions::START_PATH,
-                [("id", &*specification), ("done", "none")],
-                "file",
-            ),
-            (true, id) => {
-                redirect(language, entrance::PATH, [("draft", id), ("done", "none")], "file")
-            }
-            (false, id) => redirect(language, PATH, [("dataset", id), ("done", "none")], "file"),
-        };
+        let fields = Fields::from_query(&url::query([target.pair(), ("address", &address)]));
+        return Box::pin(jobs::address::identify(app, Submitted { signed, fields })).await;
     }
 
     let media_type = field.content_type().map(str::to_owned);
     // The request's length includes the rest of the form, so this only estimates the file's size.
-    let declared = length.saturating_sub(FORM_OVERHEAD_BYTES);
-    let received = match upload::write(app.publisher.files(), field, declared).await {
+    let estimated_bytes = length.saturating_sub(FORM_OVERHEAD_BYTES);
+    let received = match upload::write(app.publisher.files(), field, estimated_bytes).await {
         Ok(received) => received,
         Err(error) if error.status() == StatusCode::PAYLOAD_TOO_LARGE => {
             return Err(reject_with(
@@ -154,18 +143,32 @@ pub(super) async fn send(app: App, request: Request) -> PageResult {
         Err(error) => return Err(error.into()),
     };
 
-    let target = if is_draft { Chosen::Draft(&id) } else { Chosen::Dataset(&id) };
     let (dataset, placement) = destination(&app, target, &name, language).await?;
-    let cleaned = app.publisher.readers().remove_authors(&received, &name).await;
-    let cleaned = cleaned.map_err(PublishError::from)?;
-    let arrival = Arrival { media_type, has_lost_authors: cleaned.is_some(), ..Arrival::default() };
-    let received = cleaned.unwrap_or(received);
+    let without_authors = app.publisher.readers().remove_authors(&received, &name).await;
+    let without_authors = without_authors.map_err(PublishError::from)?;
+    let arrival =
+        Arrival { media_type, has_lost_authors: without_authors.is_some(), ..Arrival::default() };
+    let received = without_authors.unwrap_or(received);
     let name_and_arrival = (name.as_str(), arrival);
 
     let read =
         WaitingFile::from_upload(&app.publisher, received, name_and_arrival, dataset, placement);
     let file = following(&app, Box::pin(read).await?, &specification).await?;
     show_review(&app, &signed, target, file).await
+}
+
+/// Returns to the form that was sent with neither a file nor an address.
+fn redirect_without_file(
+    language: Language,
+    target: UploadTarget<'_>,
+    specification: &str,
+) -> PageResult {
+    let (path, subject) = match target {
+        _ if !specification.is_empty() => (super::suggestions::START_PATH, ("id", specification)),
+        UploadTarget::Draft(_) => (entrance::PATH, target.pair()),
+        UploadTarget::Dataset(_) => (PATH, target.pair()),
+    };
+    redirect_to_fragment(language, path, [subject, ("done", "none")], "file")
 }
 
 /// Makes a table follow the specification with this id, unless the id is empty.
@@ -186,7 +189,7 @@ type Step = (&'static str, Vec<(&'static str, String)>);
 /// Returns the page that a new file leads to: its mapping, if it is to follow a specification.
 pub(super) fn first_step(
     index: &Index,
-    target: Chosen<'_>,
+    target: UploadTarget<'_>,
     file: &WaitingFile,
 ) -> Result<Step, ApiError> {
     let (field, id) = target.pair();
@@ -205,12 +208,14 @@ pub(super) fn first_step(
 pub(super) async fn show_review(
     app: &App,
     signed: &SignedIn,
-    target: Chosen<'_>,
+    target: UploadTarget<'_>,
     file: WaitingFile,
 ) -> PageResult {
     let (dataset, draft) = match target {
-        Chosen::Draft(id) => (String::new(), begin_with(app, signed, id, file.clone()).await?),
-        Chosen::Dataset(id) => {
+        UploadTarget::Draft(id) => {
+            (String::new(), attach_to_draft(app, signed, id, file.clone()).await?)
+        }
+        UploadTarget::Dataset(id) => {
             begin_review(app, signed, id, &file);
             (id.to_owned(), String::new())
         }
@@ -224,8 +229,9 @@ pub(super) async fn show_review(
         run_blocking(move || remind().map_err(|error| ApiError::internal(&error))).await?;
     }
 
-    let is_unplaced = matches!(target, Chosen::Draft(""));
-    let step = next_step(app, Chosen::from_fields(&dataset, &draft), &file, is_unplaced).await?;
+    let is_unplaced = matches!(target, UploadTarget::Draft(""));
+    let step =
+        next_step(app, UploadTarget::from_fields(&dataset, &draft), &file, is_unplaced).await?;
     redirect_to(signed.language(), &step)
 }
 
@@ -233,13 +239,14 @@ pub(super) async fn show_review(
 /// otherwise its first step.
 pub(super) async fn next_step(
     app: &App,
-    target: Chosen<'_>,
+    target: UploadTarget<'_>,
     file: &WaitingFile,
     is_unplaced: bool,
 ) -> Result<Step, ApiError> {
     let may_update = is_unplaced && !file.job().is_some_and(NewJob::is_every_file);
-    let is_draft = matches!(target, Chosen::Draft(_));
-    let id = target.pair().1.to_owned();
+    let is_draft = matches!(target, UploadTarget::Draft(_));
+    let (_, id) = target.pair();
+    let id = id.to_owned();
     let app = app.clone();
     let file = file.clone();
 
@@ -251,7 +258,7 @@ pub(super) async fn next_step(
             return Ok((updating::PATH, vec![("draft", id)]));
         }
 
-        let target = if is_draft { Chosen::Draft(&id) } else { Chosen::Dataset(&id) };
+        let target = if is_draft { UploadTarget::Draft(&id) } else { UploadTarget::Dataset(&id) };
         first_step(&app.index, target, &file)
     })
     .await
@@ -259,17 +266,17 @@ pub(super) async fn next_step(
 
 pub(super) fn redirect_to(language: Language, (path, query): &Step) -> PageResult {
     let query = query.iter().map(|(name, value)| (*name, value.as_str()));
-    redirect(language, path, query, "")
+    redirect(language, path, query)
 }
 
 /// Returns the published dataset that an upload is for, and whether it adds or replaces a file.
 pub(super) async fn destination(
     app: &App,
-    target: Chosen<'_>,
+    target: UploadTarget<'_>,
     name: &str,
     language: Language,
 ) -> PageResult<(Option<EntityId>, Placement)> {
-    let Chosen::Dataset(dataset) = target else { return Ok((None, Placement::Adds(None))) };
+    let UploadTarget::Dataset(dataset) = target else { return Ok((None, Placement::Adds(None))) };
     let id = own_dataset(app, dataset, language).await?;
     let index = app.index.clone();
     let files = run_blocking(move || Ok(index.public_files(&index.own(), &id)?)).await?;
@@ -279,26 +286,27 @@ pub(super) async fn destination(
 /// Makes a file the one under review for a published dataset, in place of any other.
 pub(super) fn begin_review(app: &App, signed: &SignedIn, dataset: &str, file: &WaitingFile) {
     let waiting = (dataset.to_owned(), file.clone());
-    let before = app.with_workspace(&signed.key, |workspace| {
-        let before = workspace.end_review(dataset);
+    let replaced = app.with_workspace(&signed.key, |workspace| {
+        let replaced = workspace.end_review(dataset);
         workspace.files.insert(0, waiting);
         workspace.files.truncate(REVIEWS_MAX);
-        before
+        replaced
     });
-    forget_other(app, before.flatten().as_ref(), file);
+    forget_replaced_upload(app, replaced.flatten().as_ref(), file);
 }
 
 /// Deletes the upload of a file that has been replaced by another.
-fn forget_other(app: &App, before: Option<&WaitingFile>, now: &WaitingFile) {
-    if let Some(other) = before.and_then(WaitingFile::upload).filter(|it| Some(*it) != now.upload())
+fn forget_replaced_upload(app: &App, replaced: Option<&WaitingFile>, current: &WaitingFile) {
+    if let Some(upload) = replaced.and_then(WaitingFile::upload)
+        && current.upload() != Some(upload)
     {
-        app.publisher.uploads().forget(other);
+        app.publisher.uploads().forget(upload);
     }
 }
 
 /// Attaches a file to a draft, or to a new one that is pre-filled from the file, and returns the
 /// draft's id.
-async fn begin_with(
+async fn attach_to_draft(
     app: &App,
     signed: &SignedIn,
     id: &str,
@@ -306,14 +314,14 @@ async fn begin_with(
 ) -> PageResult<String> {
     let language = signed.language();
     let saved = if let Some(mut saved) = find_draft(app, signed, id) {
-        if let Some(first) = &saved.file {
+        if let Some(previous) = &saved.file {
             follow_other_file(
                 &mut saved.draft,
-                &first.read.contents.about,
+                &previous.read.contents.about,
                 &file.read.contents.about,
             );
         }
-        forget_other(app, saved.file.as_ref(), &file);
+        forget_replaced_upload(app, saved.file.as_ref(), &file);
         unpublished::finish(app, saved.file.as_ref().and_then(WaitingFile::upload)).await?;
         file.joins = file.joins.or_else(|| saved.file.as_ref()?.joins.clone());
         SavedDraft { file: Some(file), ..saved }
@@ -334,17 +342,17 @@ pub(super) fn gone(language: Language) -> Rejection {
 pub(super) async fn share(app: App, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = &submitted;
     let language = signed.language();
-    let dataset = fields.one("dataset");
-    let target = Chosen::Dataset(dataset);
+    let dataset = fields.value("dataset");
+    let target = UploadTarget::Dataset(dataset);
     let waiting = review::find(&app, signed, target);
     signed.about.file(waiting.as_ref().map_or("", WaitingFile::name));
 
     let finish = |done| {
         app.with_workspace(&signed.key, |workspace| workspace.end_review(dataset));
-        redirect(language, PATH, [("dataset", dataset), ("done", done)], "")
+        redirect(language, PATH, [("dataset", dataset), ("done", done)])
     };
 
-    if fields.one("do") == "give-up" {
+    if fields.value("do") == "give-up" {
         let Some(upload) = waiting.as_ref().and_then(WaitingFile::upload) else {
             return finish("");
         };
@@ -362,17 +370,17 @@ pub(super) async fn share(app: App, submitted: Submitted) -> PageResult {
 
     let node = app.clone();
     let job = file.planned_job();
-    let former = file.placement.replaced();
+    let replaced_name = file.placement.replaced();
     let upload = file.upload().cloned();
     if let Some((job, _)) = &job {
-        app.jobs()?.check_in_place_of(job, Some(id), former.as_deref())?;
+        app.jobs()?.check_in_place_of(job, Some(id), replaced_name.as_deref())?;
     }
     let deletes_text = plan.file.difference.as_ref().is_some_and(removal::deletes_text);
 
     // Publishing continues even if the client disconnects.
     let publish = async move {
         let report = node.publisher.commit(plan).await?;
-        jobs::connect::schedule(&node, job, id, former).await?;
+        jobs::connect::schedule(&node, job, id, replaced_name).await?;
         unpublished::finish(&node, upload.as_ref()).await.map(|()| report)
     };
     match run_to_completion(publish).await? {

@@ -53,7 +53,7 @@ impl Form<'_> {
 
 /// Returns the id and the label of the field that fixes a rule or an indicator.
 pub(super) fn field_for(language: Language, rule_or_indicator: &str) -> Option<(String, Words)> {
-    let (field, label) = anchor(Field::of(rule_or_indicator)?);
+    let (field, label) = field_id_and_label(Field::of(rule_or_indicator)?);
     let is_in_a_language = field.ends_with('_');
     Some((format!("{field}{}", if is_in_a_language { language.tag() } else { "" }), label))
 }
@@ -98,23 +98,26 @@ fn listed_by_severity(language: Language, findings: &[Finding], form: Option<&Fo
         @if findings.is_empty() { p.done { "✓ " (msg::NO_FINDINGS.text(language)) } }
         @if !errors.is_empty() {
             h3.bad { "⚠ " (msg::TO_FIX.text(language)) " (" (errors.len()) ")" }
-            (listed(language, &errors, form))
+            (finding_list(language, &errors, form))
         }
         @if !warnings.is_empty() {
             details open[form.is_none()] {
                 summary { (msg::TO_IMPROVE.text(language)) " (" (warnings.len()) ")" }
-                (listed(language, &warnings, form))
+                (finding_list(language, &warnings, form))
             }
         }
     }
 }
 
-fn listed(language: Language, findings: &[&Finding], form: Option<&Form<'_>>) -> Html {
+fn finding_list(language: Language, findings: &[&Finding], form: Option<&Form<'_>>) -> Html {
     html! {
         ul.findings {
-            @for found in findings.iter().take(FINDINGS_SHOWN) {
-                @let link = form.and_then(|form| Some(fix_link(language, form, &form.field(language, &found.rule)?)));
-                li { (remark(language, found, link)) }
+            @for finding in findings.iter().take(FINDINGS_SHOWN) {
+                @let link = form.and_then(|form| {
+                    let field = form.field(language, &finding.rule)?;
+                    Some(fix_link(language, form, &field))
+                });
+                li { (remark(language, finding, link)) }
             }
             @if findings.len() > FINDINGS_SHOWN {
                 li.quiet {
@@ -127,24 +130,24 @@ fn listed(language: Language, findings: &[&Finding], form: Option<&Form<'_>>) ->
 
 /// Shows a finding in plain words, and folds its technical parts. A `link` to a field of the form
 /// takes the place of the remedy.
-pub(super) fn remark(language: Language, found: &Finding, link: Option<Html>) -> Html {
+pub(super) fn remark(language: Language, finding: &Finding, link: Option<Html>) -> Html {
     let sentence = |text: &str| format!("{}.", capitalised(text.trim_end_matches('.')));
-    let plain = PlainFinding::new(found, language, Medium::Page);
+    let plain = PlainFinding::new(finding, language, Medium::Page);
     let (remedy, plain_remedy) =
-        if link.is_some() { ("", "") } else { (found.remedy.as_str(), plain.remedy) };
-    let parts = [found.message.as_str(), remedy, found.why.as_str()];
-    let has_details = parts != [plain.message, plain_remedy, plain.why];
+        if link.is_some() { ("", "") } else { (finding.remedy.as_str(), plain.remedy) };
+    let technical_parts = [finding.message.as_str(), remedy, finding.why.as_str()];
+    let has_details = technical_parts != [plain.message, plain_remedy, plain.why];
 
     html! {
         strong { (sentence(plain.message)) }
         @if let Some(link) = link { " " (link) }
         @if !plain_remedy.is_empty() { " " (sentence(plain_remedy)) }
-        @if let Some(line) = found.line { " " span.quiet { (msg::LINE.text(language)) " " (line) } }
+        @if let Some(line) = finding.line { " " span.quiet { (msg::LINE.text(language)) " " (line) } }
         @if !plain.why.is_empty() { br; span.quiet { (sentence(plain.why)) } }
         @if has_details {
             (technical::folded(language, &html! {
-                @for part in parts.into_iter().filter(|part| !part.is_empty()) { p { (sentence(part)) } }
-                p { code.id { (found.subject) " " (found.path.as_deref().unwrap_or_default()) } }
+                @for part in technical_parts.into_iter().filter(|part| !part.is_empty()) { p { (sentence(part)) } }
+                p { code.id { (finding.subject) " " (finding.path.as_deref().unwrap_or_default()) } }
             }))
         }
     }
@@ -164,8 +167,8 @@ fn fix_link(language: Language, form: &Form<'_>, (anchor, label): &(String, Word
 
 /// Returns a field's id on the form, and its label. An id that ends in `_` continues with the
 /// language of the page.
-const fn anchor(of: Field) -> (&'static str, Words) {
-    match of {
+const fn field_id_and_label(form_field: Field) -> (&'static str, Words) {
+    match form_field {
         Field::Licence => ("licence", general::LICENCE),
         Field::Contact => ("contact_email", field::CONTACT_EMAIL),
         // A finding names its distribution only by an IRI, so these lead to all of them.
@@ -198,7 +201,7 @@ fn score(language: Language, description: &Description, form: &Form<'_>) -> Html
     let score = Marks::with_files(description, &Resource::of(description), form.files).score();
 
     let missed = score.outcomes().filter(|(_, outcome)| *outcome == Outcome::Missed);
-    let (mut gains, others): (Vec<_>, Vec<_>) = missed
+    let (mut gains, without_field): (Vec<_>, Vec<_>) = missed
         .map(|(indicator, _)| (indicator, form.field(language, indicator.name)))
         .partition(|(_, field)| field.is_some());
     gains.sort_by_key(|(indicator, _)| core::cmp::Reverse(indicator.points));
@@ -209,7 +212,8 @@ fn score(language: Language, description: &Description, form: &Form<'_>) -> Html
         .any(|(indicator, outcome)| indicator.name == "format" && outcome == Outcome::Met);
     let needs_other_format =
         |name: &str| has_format && ["machine_readable", "non_proprietary"].contains(&name);
-    let other_points: u32 = others.iter().map(|(indicator, _)| indicator.points).sum();
+    let points_without_field: u32 =
+        without_field.iter().map(|(indicator, _)| indicator.points).sum();
 
     html! {
         h2 { (text(msg::SCORE)) }
@@ -233,7 +237,7 @@ fn score(language: Language, description: &Description, form: &Form<'_>) -> Html
                 }
             }
             @if score.unchecked > 0 { p.quiet { (score.unchecked) " " (text(msg::UNCHECKED)) "." } }
-            @if other_points > 0 { p.quiet { (other_points) " " (text(msg::REST)) "." } }
+            @if points_without_field > 0 { p.quiet { (points_without_field) " " (text(msg::REST)) "." } }
         }
     }
 }

@@ -10,8 +10,8 @@ use dela_http::App;
 use dela_http::error::ApiError;
 use dela_os::clock::now;
 use dela_protocol::api::{
-    ApplicationView, CharterView, CouncilReport, HiddenEntry, MemberView, MotionKind,
-    MotionProgress, MotionView, StandingView,
+    CharterView, CouncilReport, HiddenEntry, MemberView, MotionKind, MotionProgress, MotionView,
+    StandingView,
 };
 use dela_protocol::id::AgencyId;
 use maud::{Html, html};
@@ -44,7 +44,7 @@ pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
         return join::redirect_to_restarted(signed.language());
     }
     let state = State { done, fault, opened: signed.param("open"), ..State::default() };
-    Ok(signed.show(app, move |index, ui| Ok(all(ui, index, &council, &state))).await)
+    Ok(signed.show(app, move |index, ui| Ok(governance_page(ui, index, &council, &state))).await)
 }
 
 /// Shows the page again with the reason that the form of an action was refused, and with what was
@@ -57,9 +57,10 @@ pub(super) async fn refused(
     error: ApiError,
 ) -> Response {
     let status = error.status();
-    let opened = typed.one("agency").parse::<AgencyId>().map_or_default(|agency| agency.short());
+    let opened = typed.value("agency").parse::<AgencyId>().map_or_default(|agency| agency.short());
     let state = State { opened, error: Some(error), action, typed, ..State::default() };
-    let response = signed.show(app, move |index, ui| Ok(all(ui, index, &council, &state))).await;
+    let response =
+        signed.show(app, move |index, ui| Ok(governance_page(ui, index, &council, &state))).await;
     with_status(response, status)
 }
 
@@ -79,76 +80,59 @@ struct State {
 impl State {
     /// Returns what was entered in the form of an action, if it was refused.
     fn typed(&self, action: &str, agency: &str) -> Option<&Fields> {
-        Some(&self.typed).filter(|typed| self.action == action && typed.one("agency") == agency)
+        Some(&self.typed).filter(|typed| self.action == action && typed.value("agency") == agency)
     }
 }
 
 /// Returns what was entered in a field, or else `usual`.
 fn entered<'a>(typed: Option<&'a Fields>, name: &str, usual: &'a str) -> &'a str {
-    typed.map_or(usual, |typed| typed.one(name))
+    typed.map_or(usual, |typed| typed.value(name))
 }
 
-fn all(ui: &AdminUi<'_>, index: &Index, council: &Council, state: &State) -> Html {
+fn governance_page(ui: &AdminUi<'_>, index: &Index, council: &Council, state: &State) -> Html {
     let done = &*state.done;
     let fault = &*state.fault;
-    let opened = &*state.opened;
     let text = |words| ui.text(words);
     let report = &council.report();
 
-    let open = report.motions.iter().filter(|motion| motion.progress == MotionProgress::Open);
-    let mut open: Vec<&MotionView> = open.collect();
-    let open_count = open.len();
-    let amendments = open.iter().filter(|motion| motion.charter.is_some()).count();
-
-    // The table of applicants shows the votes on them, and links to each motion.
-    open.retain(|motion| {
-        let is_listed = |application: &ApplicationView| {
-            Some(application.agency) == motion.agency && application.agency.short() != opened
-        };
-        open_count <= shown::SHOWN_MAX
-            || motion.kind != MotionKind::Admit
-            || !report.applications.iter().any(is_listed)
-    });
+    let open_amendments = report
+        .motions
+        .iter()
+        .filter(|motion| motion.progress == MotionProgress::Open && motion.charter.is_some())
+        .count();
 
     let may_move = report.own.has_seat && report.is_founded;
     let main = html! {
         @let is_known = report.is_open || report.charter.is_some();
         h1 { (text(general::FEDERATION)) @if is_known { ": " (report.federation.name) } }
-        @if !done.is_empty() { p.done role="status" { "✓ " (self::done(ui, report, done)) } }
+        @if !done.is_empty() { p.done role="status" { "✓ " (action_result(ui, report, done)) } }
         @if let Some(error) = &state.error { (error_page::above_form(ui.language(), error)) }
         @if fault == "number" { div.errors role="alert" { p { (text(msg::NUMBER_NEEDED)) } } }
         @if fault == "records" { div.errors role="alert" { p { (text(msg::CHOOSE_DISPOSITION)) } } }
         @if fault == "applicants" { div.errors role="alert" { p { (text(msg::SELECT_APPLICANTS)) } } }
         (join::progress(ui, council, report))
         @if is_known { (shown::state(ui.frame, report)) }
-        @if !report.is_open && !join::is_applying(report) { p #own-standing { (text(own(report))) } }
+        @if !report.is_open && !join::is_applying(report) { p #own-standing { (text(own_standing(report))) } }
         (crate::public::federation::roles(ui.frame, &index.roles()))
         p.buttons {
             a.button #go-invite href=(ui.path(invite::PATH)) { (text(msg::INVITE_OTHERS)) }
             a href=(ui.path("/federation/council")) { (text(msg::SEE_COUNCIL)) }
         }
-        @if report.own.has_seat && !report.is_founded { (founding(ui, report)) }
+        @if report.own.has_seat && !report.is_founded { (sign_charter_form(ui, report)) }
         (applicants::section(ui, report, &council.duplicate_applicants(), may_move))
-        section #motions {
-            h2 { (text(msg::MOTIONS)) }
-            @if open_count == 0 { p { (text(msg::NO_MOTIONS)) } }
-            @if open_count > open.len() {
-                p { a href="#applications" { (text(msg::APPLICANTS)) ": " (open_count - open.len()) } }
-            }
-            @for open_motion in open { (motion(ui, council, report, open_motion, amendments > 1)) }
-        }
+        (open_motions(ui, council, report, &state.opened, open_amendments > 1))
         @if may_move {
             section #members {
                 h2 { (text(msg::MEMBERS)) }
-                (members(ui, &report.members, state))
+                (member_forms(ui, &report.members, state))
             }
         }
         section.more-tasks {
             h2 { (text(msg::MORE_TASKS)) }
             @if may_move && let Some(charter) = report.charter.as_ref() {
-                (amend(ui, report, charter, amendments > 0, state.typed("amend", "")))
+                (amendment_form(ui, report, charter, open_amendments > 0, state.typed("amend", "")))
             }
-            (hiding(ui, &index.hidden().list().hidden, state.typed("hide", "")))
+            (hidden_entries(ui, &index.hidden().list().hidden, state.typed("hide", "")))
             (folded(ui, msg::KEY, &plain_action(ui, "key", msg::KEY_TEXT, msg::ROTATE)))
             (folded(ui, msg::ELSEWHERE, &join::form(ui, "", None)))
             @if !report.is_open && report.own.is_member {
@@ -157,12 +141,52 @@ fn all(ui: &AdminUi<'_>, index: &Index, council: &Council, state: &State) -> Htm
             }
         }
     };
-    ui.around(text(general::FEDERATION), PATH, &main)
+    ui.in_layout(text(general::FEDERATION), PATH, &main)
+}
+
+/// Lists the open motions. `opened` is the short id of an applicant whose motions are always shown.
+fn open_motions(
+    ui: &AdminUi<'_>,
+    council: &Council,
+    report: &CouncilReport,
+    opened: &str,
+    has_rival_amendments: bool,
+) -> Html {
+    let mut motions: Vec<&MotionView> =
+        report.motions.iter().filter(|motion| motion.progress == MotionProgress::Open).collect();
+    let open_count = motions.len();
+
+    // A long list leaves out admissions, since the table of applicants shows their votes and links
+    // to them.
+    if open_count > shown::SHOWN_MAX {
+        let is_left_to_table = |motion: &MotionView| {
+            motion.kind == MotionKind::Admit
+                && report.applications.iter().any(|application| {
+                    Some(application.agency) == motion.agency
+                        && application.agency.short() != opened
+                })
+        };
+        motions.retain(|motion| !is_left_to_table(motion));
+    }
+    let left_out = open_count - motions.len();
+
+    html! {
+        section #motions {
+            h2 { (ui.text(msg::MOTIONS)) }
+            @if open_count == 0 { p { (ui.text(msg::NO_MOTIONS)) } }
+            @if left_out > 0 {
+                p { a href="#applications" { (ui.text(msg::APPLICANTS)) ": " (left_out) } }
+            }
+            @for motion in motions {
+                (motion_with_buttons(ui, council, report, motion, has_rival_amendments))
+            }
+        }
+    }
 }
 
 /// Confirms the last action: the state of the motion whose id is `done`, or else a fixed message.
-fn done(ui: &AdminUi<'_>, report: &CouncilReport, done: &str) -> Html {
-    let plain = match done {
+fn action_result(ui: &AdminUi<'_>, report: &CouncilReport, done: &str) -> Html {
+    let fixed_message = match done {
         "charter" => msg::HAS_SIGNED,
         "key" => msg::HAS_NEW_KEY,
         "moved" => msg::HAS_MOVED,
@@ -178,7 +202,7 @@ fn done(ui: &AdminUi<'_>, report: &CouncilReport, done: &str) -> Html {
 
     let text = |words| ui.text(words);
     let Some(motion) = report.motions.iter().find(|motion| motion.id.to_string() == done) else {
-        return html! { (text(plain)) };
+        return html! { (text(fixed_message)) };
     };
 
     let effect = match motion.kind {
@@ -205,7 +229,7 @@ fn done(ui: &AdminUi<'_>, report: &CouncilReport, done: &str) -> Html {
 }
 
 /// Describes this agency's standing in the federation.
-fn own(report: &CouncilReport) -> Words {
+fn own_standing(report: &CouncilReport) -> Words {
     let own = report.members.iter().find(|member| member.agency == report.own.agency);
     if own.is_some_and(|own| own.standing == StandingView::Resigned) {
         return msg::HAS_LEFT;
@@ -228,7 +252,7 @@ fn has_vote(report: &CouncilReport, motion: &MotionView) -> bool {
 }
 
 /// Returns a GET form that opens the confirmation page of an action.
-fn ask(ui: &AdminUi<'_>, path: &str, pairs: &[(&str, &str)], inside: &Html) -> Html {
+fn confirmation_form(ui: &AdminUi<'_>, path: &str, pairs: &[(&str, &str)], inside: &Html) -> Html {
     html! {
         form action=(format!("{PATH}/{path}")) {
             input type="hidden" name="lang" value=(ui.language().tag());
@@ -239,7 +263,12 @@ fn ask(ui: &AdminUi<'_>, path: &str, pairs: &[(&str, &str)], inside: &Html) -> H
 }
 
 /// Returns a POST form for a harmless action, which is executed without confirmation.
-fn form(ui: &AdminUi<'_>, path: &str, (name, value): (&str, &str), inside: &Html) -> Html {
+fn immediate_form(
+    ui: &AdminUi<'_>,
+    path: &str,
+    (name, value): (&str, &str),
+    inside: &Html,
+) -> Html {
     ui.form(&format!("{PATH}/{path}"), &[(name, &value)], inside)
 }
 
@@ -252,7 +281,7 @@ fn button(ui: &AdminUi<'_>, name: Words, about: &str, class: &str) -> Html {
 }
 
 /// Offers to sign the charter, unless this agency has signed it.
-fn founding(ui: &AdminUi<'_>, report: &CouncilReport) -> Html {
+fn sign_charter_form(ui: &AdminUi<'_>, report: &CouncilReport) -> Html {
     let seats = report.charter.iter().flat_map(|charter| &charter.seats);
     let has_signed = seats
         .filter(|seat| seat.agency == report.own.agency)
@@ -260,41 +289,41 @@ fn founding(ui: &AdminUi<'_>, report: &CouncilReport) -> Html {
     let pairs = [("motion", "charter"), ("for", "yes")];
     html! {
         @if !has_signed {
-            (ask(ui, "vote", &pairs, &button(ui, msg::SIGN, "", "button")))
+            (confirmation_form(ui, "vote", &pairs, &button(ui, msg::SIGN, "", "button")))
         }
     }
 }
 
 /// Shows a motion, with buttons if the agency can vote on it.
-fn motion(
+fn motion_with_buttons(
     ui: &AdminUi<'_>,
     council: &Council,
     report: &CouncilReport,
-    one: &MotionView,
+    motion: &MotionView,
     has_rivals: bool,
 ) -> Html {
-    let is_doubtful = one.kind == MotionKind::Amend && (has_rivals || !one.ends.is_empty());
-    let id = one.id.to_string();
+    let is_doubtful = motion.kind == MotionKind::Amend && (has_rivals || !motion.ends.is_empty());
+    let id = motion.id.to_string();
     html! {
-        (shown::motion(ui.frame, one, None))
-        @if one.awaits(&report.own.agency) { p { strong { (ui.text(msg::AWAITS_OWN)) } } }
-        @if council.has_moved(&one.id) {
-            (form(ui, "withdraw", ("motion", &id), &button(ui, msg::WITHDRAW, &one.name, "button second")))
-        } @else if has_vote(report, one) {
+        (shown::motion(ui.frame, motion, None))
+        @if motion.awaits(&report.own.agency) { p { strong { (ui.text(msg::AWAITS_OWN)) } } }
+        @if council.has_moved(&motion.id) {
+            (immediate_form(ui, "withdraw", ("motion", &id), &button(ui, msg::WITHDRAW, &motion.name, "button second")))
+        } @else if has_vote(report, motion) {
             div.actions {
-                (ask(ui, "vote", &[("motion", &id), ("for", "yes")], &html! {
-                    @if is_doubtful { (anyway(ui, &id)) }
-                    (button(ui, msg::VOTE_FOR, &one.name, "button"))
+                (confirmation_form(ui, "vote", &[("motion", &id), ("for", "yes")], &html! {
+                    @if is_doubtful { (override_checkbox(ui, &id)) }
+                    (button(ui, msg::VOTE_FOR, &motion.name, "button"))
                 }))
-                (form(ui, "vote", ("motion", &id),
-                    &button(ui, msg::VOTE_AGAINST, &one.name, "button second")))
+                (immediate_form(ui, "vote", ("motion", &id),
+                    &button(ui, msg::VOTE_AGAINST, &motion.name, "button second")))
             }
         }
     }
 }
 
 /// Returns the checkbox that overrides a warning about an amendment.
-fn anyway(ui: &AdminUi<'_>, id: &str) -> Html {
+fn override_checkbox(ui: &AdminUi<'_>, id: &str) -> Html {
     let field = format!("anyway-{id}");
     html! {
         p.check {
@@ -304,7 +333,7 @@ fn anyway(ui: &AdminUi<'_>, id: &str) -> Html {
     }
 }
 
-fn reason(ui: &AdminUi<'_>, id: &str, typed: Option<&Fields>) -> Html {
+fn reason_field(ui: &AdminUi<'_>, id: &str, typed: Option<&Fields>) -> Html {
     let field = format!("reason-{id}");
     let content = html! {
         input #(field) type="text" name="reason" value=(entered(typed, "reason", "")) autocomplete="off" maxlength="500";
@@ -312,15 +341,15 @@ fn reason(ui: &AdminUi<'_>, id: &str, typed: Option<&Fields>) -> Html {
     ui.field(&field, msg::REASON, None, &content)
 }
 
-fn ask_domain(ui: &AdminUi<'_>, id: &str, domain: &str, name: &str) -> Html {
+fn check_domain_form(ui: &AdminUi<'_>, id: &str, domain: &str, name: &str) -> Html {
     let ask = button(ui, msg::CHECK_DOMAIN, name, "button second");
-    html! { @if !domain.is_empty() { (form(ui, "domain", ("agency", id), &ask)) } }
+    html! { @if !domain.is_empty() { (immediate_form(ui, "domain", ("agency", id), &ask)) } }
 }
 
 /// Shows the forms for each member, or in a large federation for the one that is chosen.
-fn members(ui: &AdminUi<'_>, members: &[MemberView], state: &State) -> Html {
+fn member_forms(ui: &AdminUi<'_>, members: &[MemberView], state: &State) -> Html {
     let is_few = members.len() <= shown::SHOWN_MAX;
-    let names = members.iter().map(|listed| (listed.name.as_str(), listed.agency));
+    let names = members.iter().map(|member| (member.name.as_str(), member.agency));
     html! {
         @if !is_few {
             form action={ (PATH) "#members" } {
@@ -329,8 +358,8 @@ fn members(ui: &AdminUi<'_>, members: &[MemberView], state: &State) -> Html {
                 p { (button(ui, msg::MAKE_PROPOSAL, "", "button second")) }
             }
         }
-        @for listed in members.iter().filter(|listed| is_few || listed.agency.short() == state.opened) {
-            (member(ui, listed, state))
+        @for member in members.iter().filter(|member| is_few || member.agency.short() == state.opened) {
+            (member_motions(ui, member, state))
         }
     }
 }
@@ -347,12 +376,12 @@ fn choose_agency(ui: &AdminUi<'_>, name: &str, mut agencies: Vec<(&str, AgencyId
 }
 
 /// Shows a member, with a form for each motion that its standing allows.
-fn member(ui: &AdminUi<'_>, member: &MemberView, state: &State) -> Html {
+fn member_motions(ui: &AdminUi<'_>, member: &MemberView, state: &State) -> Html {
     let id = member.agency.to_string();
     let text = |words| ui.text(words);
     let is_member = matches!(member.standing, StandingView::Member | StandingView::Suspended);
     let typed = |action| state.typed(action, &id);
-    let readmit = html! { (reason(ui, &format!("admit-{id}"), typed("admit"))) p { (button(ui, msg::ADMIT, &member.name, "button second")) } };
+    let readmit = html! { (reason_field(ui, &format!("admit-{id}"), typed("admit"))) p { (button(ui, msg::ADMIT, &member.name, "button second")) } };
 
     html! {
         details open[member.agency.short() == state.opened] {
@@ -362,40 +391,40 @@ fn member(ui: &AdminUi<'_>, member: &MemberView, state: &State) -> Html {
                 (shown::domain(ui.frame, &member.domain, member.domain_check.as_ref()))
             }
             h3 { (text(msg::ABOUT_MEMBER)) " " (member.name) " " span.quiet { code { (member.agency.short()) } } }
-            (ask_domain(ui, &id, &member.domain, &member.name))
+            (check_domain_form(ui, &id, &member.domain, &member.name))
             @if matches!(member.standing, StandingView::Suspended | StandingView::Revoked) {
-                (ask(ui, "admit", &[("agency", &id)], &readmit))
+                (confirmation_form(ui, "admit", &[("agency", &id)], &readmit))
             }
-            @if member.standing == StandingView::Member { (suspend(ui, member, &id, typed("suspend"))) }
-            @if is_member { (quota(ui, member, &id, typed("quota"))) (revoke(ui, member, &id, typed("revoke"))) }
+            @if member.standing == StandingView::Member { (suspend_form(ui, member, &id, typed("suspend"))) }
+            @if is_member { (quota_form(ui, member, &id, typed("quota"))) (revoke_form(ui, member, &id, typed("revoke"))) }
         }
     }
 }
 
-fn suspend(ui: &AdminUi<'_>, one: &MemberView, id: &str, typed: Option<&Fields>) -> Html {
+fn suspend_form(ui: &AdminUi<'_>, member: &MemberView, id: &str, typed: Option<&Fields>) -> Html {
     let inside = html! {
         h4 { (ui.text(msg::SUSPEND)) }
-        (reason(ui, &format!("suspend-{id}"), typed))
-        p { (button(ui, msg::SUSPEND, &one.name, "button second")) }
+        (reason_field(ui, &format!("suspend-{id}"), typed))
+        p { (button(ui, msg::SUSPEND, &member.name, "button second")) }
     };
-    ask(ui, "suspend", &[("agency", id)], &inside)
+    confirmation_form(ui, "suspend", &[("agency", id)], &inside)
 }
 
-fn quota(ui: &AdminUi<'_>, one: &MemberView, id: &str, typed: Option<&Fields>) -> Html {
+fn quota_form(ui: &AdminUi<'_>, member: &MemberView, id: &str, typed: Option<&Fields>) -> Html {
     let field = format!("records-{id}");
     let inside = html! {
         h4 { (ui.text(msg::MOST_RECORDS)) }
         (ui.field(&field, msg::MOST_RECORDS, None, &html! {
             input.short #(field) name="records" inputmode="numeric" pattern=(WHOLE_NUMBER) required
-                autocomplete="off" value=(entered(typed, "records", &one.records_max.to_string()));
+                autocomplete="off" value=(entered(typed, "records", &member.records_max.to_string()));
         }))
-        (reason(ui, &format!("quota-{id}"), typed))
-        p { (button(ui, msg::MOVE, &one.name, "button second")) }
+        (reason_field(ui, &format!("quota-{id}"), typed))
+        p { (button(ui, msg::MOVE, &member.name, "button second")) }
     };
-    ask(ui, "quota", &[("agency", id)], &inside)
+    confirmation_form(ui, "quota", &[("agency", id)], &inside)
 }
 
-fn revoke(ui: &AdminUi<'_>, one: &MemberView, id: &str, typed: Option<&Fields>) -> Html {
+fn revoke_form(ui: &AdminUi<'_>, member: &MemberView, id: &str, typed: Option<&Fields>) -> Html {
     let inside = html! {
         fieldset.field {
             legend { (ui.text(msg::REVOKE)) ": " (ui.text(msg::CHOOSE_DISPOSITION)) }
@@ -407,13 +436,13 @@ fn revoke(ui: &AdminUi<'_>, one: &MemberView, id: &str, typed: Option<&Fields>) 
                 }
             }
         }
-        (reason(ui, &format!("revoke-{id}"), typed))
-        p { (button(ui, msg::REVOKE, &one.name, "button second")) }
+        (reason_field(ui, &format!("revoke-{id}"), typed))
+        p { (button(ui, msg::REVOKE, &member.name, "button second")) }
     };
-    ask(ui, "revoke", &[("agency", id)], &inside)
+    confirmation_form(ui, "revoke", &[("agency", id)], &inside)
 }
 
-fn amend(
+fn amendment_form(
     ui: &AdminUi<'_>,
     report: &CouncilReport,
     charter: &CharterView,
@@ -427,11 +456,10 @@ fn amend(
         |member: &MemberView| charter.seats.iter().any(|seat| seat.agency == member.agency);
     let may_sit =
         |member: &&MemberView| member.standing == StandingView::Member || has_seat(member);
-    let seats = typed.map(|typed| typed.all("seat"));
-    let is_ticked = |member: &MemberView| {
-        seats
-            .as_ref()
-            .map_or_else(|| has_seat(member), |seats| seats.contains(&member.agency.to_string()))
+    let typed_seats = typed.map(|typed| typed.all("seat"));
+    let is_ticked = |member: &MemberView| match &typed_seats {
+        Some(seats) => seats.contains(&member.agency.to_string()),
+        None => has_seat(member),
     };
     let members = report.members.iter().filter(may_sit);
 
@@ -454,21 +482,21 @@ fn amend(
                 }
             }
         }
-        (reason(ui, "amend", typed))
-        @if has_rivals { (anyway(ui, "amendment")) }
+        (reason_field(ui, "amend", typed))
+        @if has_rivals { (override_checkbox(ui, "amendment")) }
         p { (button(ui, msg::MOVE, text(msg::AMEND_HEAD), "button")) }
     };
 
     html! {
         section { details open[typed.is_some()] {
             summary { (text(msg::AMEND_HEAD)) }
-            (ask(ui, "amend", &[], &inside))
+            (confirmation_form(ui, "amend", &[], &inside))
         } }
     }
 }
 
 /// Lists the entries that are hidden on this node, with the form that hides another.
-fn hiding(ui: &AdminUi<'_>, hidden: &[HiddenEntry], typed: Option<&Fields>) -> Html {
+fn hidden_entries(ui: &AdminUi<'_>, hidden: &[HiddenEntry], typed: Option<&Fields>) -> Html {
     let text = |words| ui.text(words);
     let inside = html! {
         p { (text(msg::HIDE_ENTRY_MEANS)) }
@@ -485,14 +513,14 @@ fn hiding(ui: &AdminUi<'_>, hidden: &[HiddenEntry], typed: Option<&Fields>) -> H
         section #hidden {
             details open[!hidden.is_empty() || typed.is_some()] {
                 summary { (text(msg::HIDE_HEAD)) }
-                @for one in hidden {
+                @for entry in hidden {
                     div.actions {
-                        p { strong { (named(one)) } ". " (one.reason) }
-                        (form(ui, "show", ("dataset", &one.id.to_string()),
-                            &button(ui, msg::SHOW_AGAIN, named(one), "button second")))
+                        p { strong { (named(entry)) } ". " (entry.reason) }
+                        (immediate_form(ui, "show", ("dataset", &entry.id.to_string()),
+                            &button(ui, msg::SHOW_AGAIN, named(entry), "button second")))
                     }
                 }
-                (ask(ui, "hide", &[], &inside))
+                (confirmation_form(ui, "hide", &[], &inside))
             }
         }
     }
@@ -508,26 +536,26 @@ fn plain_action(ui: &AdminUi<'_>, path: &str, explanation: Words, label: Words) 
         p { (ui.text(explanation)) }
         p { (button(ui, label, "", "button second")) }
     };
-    ask(ui, path, &[], &inside)
+    confirmation_form(ui, path, &[], &inside)
 }
 
 /// Unhides an entry on this node.
 pub(super) async fn unhide(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let name = fields.one("dataset").parse::<DatasetName>()?;
+    let name = fields.value("dataset").parse::<DatasetName>()?;
     app.council()?.show_again(&name).await?;
-    redirect(signed.language(), PATH, [("done", "shown")], "")
+    redirect(signed.language(), PATH, [("done", "shown")])
 }
 
 /// Verifies an agency's domain.
 pub(super) async fn domain(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let agency = fields.one("agency").to_owned();
+    let agency = fields.value("agency").to_owned();
     let check = run_blocking(move || Ok(app.council()?.check_domain(&agency, now())?)).await?;
     let done = if check.holds() { "domain" } else { "no-domain" };
-    redirect(signed.language(), PATH, [("done", done)], "")
+    redirect(signed.language(), PATH, [("done", done)])
 }
 
 /// Withdraws one of the agency's own motions.
 pub(super) async fn withdraw(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    app.council()?.withdraw(fields.one("motion"), now()).await?;
-    redirect(signed.language(), PATH, [("done", "withdrawn")], "")
+    app.council()?.withdraw(fields.value("motion"), now()).await?;
+    redirect(signed.language(), PATH, [("done", "withdrawn")])
 }

@@ -13,7 +13,7 @@ pub(super) const PATH: &str = "/guide";
 pub(super) const NAME: Words = words("Hjälp", "Help");
 
 pub(super) async fn page(app: App, request: PageRequest) -> Response {
-    let shown = request.show(app, |_, frame| {
+    let rendering = request.show(app, |_, frame| {
         let main = html! {
             div.wide.narrow.prose {
                 h1 { (frame.text(msg::TITLE)) }
@@ -27,7 +27,7 @@ pub(super) async fn page(app: App, request: PageRequest) -> Response {
                 dl.terms { @for (word, meaning) in msg::TERMS { (frame.fact(*word, frame.text(*meaning))) } }
             }
         };
-        Ok(frame.around(frame.text(msg::TITLE), &html! {}, &main))
+        Ok(frame.in_layout(frame.text(msg::TITLE), &html! {}, &main))
     });
-    shown.await
+    rendering.await
 }

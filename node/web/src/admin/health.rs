@@ -10,7 +10,7 @@ use maud::{Html, html};
 use super::AdminUi;
 use super::auth::{SignedIn, Submitted};
 use super::findings::technical;
-use super::layout::redirect;
+use super::layout::redirect_to_fragment;
 use crate::i18n::admin::{self as msg, failures};
 use crate::i18n::notes::moderation;
 use crate::i18n::{general, jobs, links, replicas};
@@ -36,22 +36,21 @@ const SEE: Words = words("Läs mer och åtgärda under", "For details and action
 pub(super) async fn page(app: App, signed: SignedIn) -> Response {
     let recipients = app.mailer.as_ref().map(|mailer| mailer.recipients().join(", "));
     let is_sent = signed.param("done") == "mail";
-    let examined = app.clone();
-    let report =
-        move |ui: &AdminUi<'_>| examined.reporter().health_for(ui.holder.role, ui.language());
-    Box::pin(
-        signed.show(app, move |_, ui| Ok(show(ui, &report(ui)?, &mail(ui, recipients, is_sent)))),
-    )
-    .await
+    let node = app.clone();
+    let render = move |_: &_, ui: &AdminUi<'_>| {
+        let report = node.reporter().health_for(ui.holder.role, ui.language())?;
+        Ok(health_page(ui, &report, &mail_section(ui, recipients, is_sent)))
+    };
+    Box::pin(signed.show(app, render)).await
 }
 
 /// Sends a test e-mail. A failure appears among the problems.
 pub(super) async fn test_mail(app: App, Submitted { signed, .. }: Submitted) -> PageResult {
     let done = if app.test_mail().await.is_ok() { "mail" } else { "problems" };
-    redirect(signed.language(), PATH, [("done", done)], done)
+    redirect_to_fragment(signed.language(), PATH, [("done", done)], done)
 }
 
-fn mail(ui: &AdminUi<'_>, recipients: Option<String>, is_sent: bool) -> Html {
+fn mail_section(ui: &AdminUi<'_>, recipients: Option<String>, is_sent: bool) -> Html {
     html! {
         h2 #mail { (ui.text(jobs::MAIL)) }
         @if is_sent { (ui.success(jobs::MAIL_SENT)) }
@@ -64,7 +63,7 @@ fn mail(ui: &AdminUi<'_>, recipients: Option<String>, is_sent: bool) -> Html {
     }
 }
 
-fn show(ui: &AdminUi<'_>, report: &FullHealth, mail: &Html) -> Html {
+fn health_page(ui: &AdminUi<'_>, report: &FullHealth, mail: &Html) -> Html {
     let mut parts: Vec<_> = report.all().collect();
     // The most urgent checks come first.
     parts.sort_by_key(|part| core::cmp::Reverse(part.state));
@@ -74,19 +73,19 @@ fn show(ui: &AdminUi<'_>, report: &FullHealth, mail: &Html) -> Html {
         h2 { (ui.text(CHECKS)) }
         dl.health {
             @for part in parts {
-                dt { (title(ui, &part.part)) " " span class=(class(part.state)) { (ui.text(state(part.state))) } }
-                dd { (details(ui, &part.part, part.state, &part.message, part.hint.as_deref())) }
+                dt { (check_title(ui, &part.part)) " " span class=(state_class(part.state)) { (ui.text(state_label(part.state))) } }
+                dd { (check_details(ui, &part.part, part.state, &part.message, part.hint.as_deref())) }
             }
         }
         (mail)
         (technical::folded(ui.language(), &technical::with_code(ui.text(ELSEWHERE))))
     };
-    ui.around(ui.text(NAME), PATH, &main)
+    ui.in_layout(ui.text(NAME), PATH, &main)
 }
 
 /// Shows the result of a check and who can act on it. The hints are written for `dela doctor`, so
 /// they are folded.
-fn details(
+fn check_details(
     ui: &AdminUi<'_>,
     check: &str,
     state: HealthState,
@@ -136,14 +135,14 @@ fn page_for(check: &str) -> Option<(&'static str, Words)> {
     })
 }
 
-fn class(state: HealthState) -> &'static str {
+fn state_class(state: HealthState) -> &'static str {
     match state {
         HealthState::Good | HealthState::Unknown => "quiet",
         HealthState::Warning | HealthState::Bad => "warning",
     }
 }
 
-fn state(state: HealthState) -> Words {
+fn state_label(state: HealthState) -> Words {
     match state {
         HealthState::Good => words("bra", "OK"),
         HealthState::Unknown => words("okänt", "unknown"),
@@ -153,9 +152,9 @@ fn state(state: HealthState) -> Words {
 }
 
 /// Returns the translated title of a health check, or its id if the check is unknown.
-fn title<'a>(ui: &AdminUi<'_>, check: &'a str) -> &'a str {
+fn check_title<'a>(ui: &AdminUi<'_>, check: &'a str) -> &'a str {
     match HealthPart::ALL.into_iter().find(|part| part.name() == check) {
-        Some(part) => ui.text(name(part)),
+        Some(part) => ui.text(part_name(part)),
         None if check == "files" => ui.text(words("Publicerade filer", "Shared files")),
         None if check == "trash" => ui.text(super::trash::NAME),
         None if check == "links" => ui.text(links::LINKS),
@@ -168,7 +167,7 @@ fn title<'a>(ui: &AdminUi<'_>, check: &'a str) -> &'a str {
     }
 }
 
-fn name(part: HealthPart) -> Words {
+fn part_name(part: HealthPart) -> Words {
     match part {
         HealthPart::Service => words("Drift", "Service"),
         HealthPart::Clock => words("Klocka", "Clock"),

@@ -127,18 +127,18 @@ async fn list(app: App, signed: SignedIn) -> Response {
             @if pending.is_empty() { p { (ui.text(NONE)) } }
             @for edition in pending.iter().take(LISTED) {
                 @let (dataset, _) = edition.file();
-                (entry(ui, edition, Some(&publisher.dataset_title(dataset))))
+                (pending_edition(ui, edition, Some(&publisher.dataset_title(dataset))))
             }
             @if pending.len() > LISTED { p { (ui.text(MORE)) } }
         };
-        Ok(ui.around(ui.text(NAME), PATH, &main))
+        Ok(ui.in_layout(ui.text(NAME), PATH, &main))
     };
     signed.show(app, move |_, ui| page(ui)).await
 }
 
 /// Shows an edition that awaits a decision. It is either held back, or already published and can be
 /// kept or undone. `title` is that of its dataset.
-fn entry(ui: &AdminUi<'_>, pending: &PendingEdition, title: Option<&str>) -> Html {
+fn pending_edition(ui: &AdminUi<'_>, pending: &PendingEdition, title: Option<&str>) -> Html {
     let id = pending.id();
     let (dataset, name) = pending.file();
     let held = match pending {
@@ -152,19 +152,6 @@ fn entry(ui: &AdminUi<'_>, pending: &PendingEdition, title: Option<&str>) -> Htm
         Some(_) => IS_HELD,
         None => IS_PUBLISHED,
     };
-    let has_questions = held.is_some_and(|held| !held.questions().is_empty());
-
-    let button = |action: &str, class: &str, label: Words| {
-        html! {
-            button class=(class) type="submit" formnovalidate formaction=(ui.path(&format!("{PATH}/{action}"))) {
-                (ui.text(label)) span.hidden { " " (name) }
-            } " "
-        }
-    };
-    let link = |href: String, label: Words| {
-        html! { (ui.link_button(&href, label, &name)) " " }
-    };
-
     html! {
         section.preview {
             h2 { (name) }
@@ -182,20 +169,40 @@ fn entry(ui: &AdminUi<'_>, pending: &PendingEdition, title: Option<&str>) -> Htm
             @if held.is_some_and(|held| !held.is_stored) { p.warning { (ui.text(NOT_STORED)) } }
             (ui.form("/share/held/review", &[("id", &id)], &html! {
                 @if let Some(held) = held { (answers::form(ui, held)) }
-                p.buttons {
-                    @if let Some(held) = held {
-                        @if held.is_stored {
-                            (button("review", if has_questions { "button second" } else { "button" }, REVIEW))
-                            (link(ui.path_with("/share/held/file", [("id", id.as_str())]), general::DOWNLOAD))
-                        }
-                        (button("discard", "button second", if is_closed { DISCARD_CLOSED } else { DISCARD }))
-                    } @else {
-                        (link(ui.path_with(&format!("/dataset/{dataset}/changes"), [("_file", name)]), SHOW_CHANGES))
-                        (button("accept", "button second", KEEP))
-                        (button("discard", "button second", UNDO))
-                    }
-                }
+                (decision_buttons(ui, pending))
             }))
+        }
+    }
+}
+
+fn decision_buttons(ui: &AdminUi<'_>, pending: &PendingEdition) -> Html {
+    let (dataset, name) = pending.file();
+    let button = |action: &str, class: &str, label: Words| {
+        html! {
+            button class=(class) type="submit" formnovalidate formaction=(ui.path(&format!("{PATH}/{action}"))) {
+                (ui.text(label)) span.hidden { " " (name) }
+            } " "
+        }
+    };
+    let link = |href: String, label: Words| {
+        html! { (ui.link_button(&href, label, &name)) " " }
+    };
+
+    html! {
+        p.buttons {
+            @if let PendingEdition::Held(held) = pending {
+                @if held.is_stored {
+                    // If there are questions, the button that answers them is the main one.
+                    @let review_class = if held.questions().is_empty() { "button" } else { "button second" };
+                    (button("review", review_class, REVIEW))
+                    (link(ui.path_with("/share/held/file", [("id", pending.id().as_str())]), general::DOWNLOAD))
+                }
+                (button("discard", "button second", if held.closed_file.is_some() { DISCARD_CLOSED } else { DISCARD }))
+            } @else {
+                (link(ui.path_with(&format!("/dataset/{dataset}/changes"), [("_file", name)]), SHOW_CHANGES))
+                (button("accept", "button second", KEEP))
+                (button("discard", "button second", UNDO))
+            }
         }
     }
 }
@@ -224,7 +231,10 @@ pub(super) fn of_dataset(
     ];
 
     let pending = html! {
-        @for edition in pending_editions.iter().filter(|edition| edition.file().0 == dataset) { (entry(ui, edition, None)) }
+        @for edition in &pending_editions {
+            @let (its_dataset, _) = edition.file();
+            @if its_dataset == dataset { (pending_edition(ui, edition, None)) }
+        }
     };
 
     let guard = html! {
@@ -253,16 +263,16 @@ pub(super) fn of_dataset(
 
 async fn set_guard(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let language = signed.language();
-    let dataset = fields.one("dataset");
+    let dataset = fields.value("dataset");
     let id = own_dataset(&app, dataset, language).await?;
-    let [hold, shrink] = ["hold", "shrink"].map(|name| Some(fields.one(name) == "yes"));
+    let [hold, shrink] = ["hold", "shrink"].map(|name| Some(fields.value(name) == "yes"));
     app.publisher.set_guard(id, hold, shrink).await?;
 
     let mut answers = ClosedPeriods::NAMED.into_iter();
-    if let Some((_, answer)) = answers.find(|(name, _)| *name == fields.one("closed")) {
+    if let Some((_, answer)) = answers.find(|(name, _)| *name == fields.value("closed")) {
         app.publisher.answer_closed_periods(id, answer).await?;
     }
-    redirect(language, files::PATH, [("dataset", dataset), ("done", "guard")], "")
+    redirect(language, files::PATH, [("dataset", dataset), ("done", "guard")])
 }
 
 async fn download(app: App, signed: SignedIn, request: Request) -> PageResult {
@@ -273,8 +283,8 @@ async fn download(app: App, signed: SignedIn, request: Request) -> PageResult {
 async fn review(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let language = signed.language();
     let publisher = &app.publisher;
-    let open = async {
-        let (received, held) = publisher.reopen_held(fields.one("id"), language).await?;
+    let reopen = async {
+        let (received, held) = publisher.reopen_held(fields.value("id"), language).await?;
         let placement = match held.file.replaces {
             Some(former) => Placement::Replaces(former),
             None => Placement::by_name(app.index.clone(), held.dataset, &held.name).await?,
@@ -304,55 +314,58 @@ async fn review(app: App, Submitted { signed, fields }: Submitted) -> PageResult
         Ok((held.dataset.map_or_default(|id| id.to_string()), file))
     };
 
-    match Box::pin(open).await {
+    match Box::pin(reopen).await {
         Ok((dataset, file)) => {
             begin_review(&app, &signed, &dataset, &file);
-            redirect(language, super::review::PATH, [("dataset", dataset.as_str())], "")
+            redirect(language, super::review::PATH, [("dataset", dataset.as_str())])
         }
-        Err(error) => failed(&signed, error),
+        Err(error) => redirect_after_failure(&signed, error),
     }
 }
 
 async fn accept(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let id = fields.one("id").to_owned();
+    let id = fields.value("id").to_owned();
     let language = signed.language();
     let answers = answers::read(&fields)?;
     let work = async move {
         let outcome = app.publisher.accept_answered(&id, answers, language).await;
-        remember(&app, &fields, outcome, ClosedPeriods::Publish).await
+        remember_if_always(&app, &fields, outcome, ClosedPeriods::Publish).await
     };
-    decided(&signed, run_to_completion(Box::pin(work)).await?, |_| "kept")
+    redirect_after_decision(&signed, run_to_completion(Box::pin(work)).await?, |_| "kept")
 }
 
 async fn discard(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let id = fields.one("id").to_owned();
+    let id = fields.value("id").to_owned();
     let work = async move {
         let outcome = app.publisher.discard_edition(&id).await;
-        remember(&app, &fields, outcome, ClosedPeriods::Discard).await
+        remember_if_always(&app, &fields, outcome, ClosedPeriods::Discard).await
     };
-    decided(&signed, run_to_completion(Box::pin(work)).await?, |pending| match pending {
-        PendingEdition::Held(_) => "discarded",
-        PendingEdition::Published(_) => "current",
+    redirect_after_decision(&signed, run_to_completion(Box::pin(work)).await?, |pending| {
+        match pending {
+            PendingEdition::Held(_) => "discarded",
+            PendingEdition::Published(_) => "current",
+        }
     })
 }
 
 /// Makes a decision on a closed period hold for later ones, if the form asks for that.
-async fn remember(
+async fn remember_if_always(
     app: &App,
     fields: &Fields,
     outcome: Result<PendingEdition, CommitError>,
     answer: ClosedPeriods,
 ) -> Result<Result<PendingEdition, CommitError>, ApiError> {
     if let Ok(pending) = &outcome
-        && fields.one(answers::ALWAYS_FIELD) == "yes"
+        && fields.value(answers::ALWAYS_FIELD) == "yes"
     {
-        app.publisher.answer_closed_periods(pending.file().0, answer).await?;
+        let (dataset, _) = pending.file();
+        app.publisher.answer_closed_periods(dataset, answer).await?;
     }
     Ok(outcome)
 }
 
 /// Redirects to the list after a decision. `done` returns the key of the message to show there.
-fn decided(
+fn redirect_after_decision(
     signed: &SignedIn,
     outcome: Result<PendingEdition, CommitError>,
     done: fn(&PendingEdition) -> &'static str,
@@ -361,16 +374,16 @@ fn decided(
         Ok(pending) => {
             let (_, name) = pending.file();
             signed.about.file(name);
-            redirect(signed.language(), PATH, [("done", done(&pending))], "")
+            redirect(signed.language(), PATH, [("done", done(&pending))])
         }
-        Err(error) => failed(signed, error),
+        Err(error) => redirect_after_failure(signed, error),
     }
 }
 
-fn failed(signed: &SignedIn, error: CommitError) -> PageResult {
+fn redirect_after_failure(signed: &SignedIn, error: CommitError) -> PageResult {
     match error {
-        CommitError::NotPending(_) => redirect(signed.language(), PATH, [("done", "too-late")], ""),
-        CommitError::Held { .. } => redirect(signed.language(), PATH, [("done", "held-again")], ""),
+        CommitError::NotPending(_) => redirect(signed.language(), PATH, [("done", "too-late")]),
+        CommitError::Held { .. } => redirect(signed.language(), PATH, [("done", "held-again")]),
         error => Err(error.into()),
     }
 }

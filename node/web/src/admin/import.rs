@@ -30,7 +30,7 @@ use maud::{Html, html};
 use super::auth::{SignedIn, Submitted, begin_upload, csrf_failure};
 use super::dataset_page::by_dataset;
 use super::findings::technical;
-use super::layout::{redirect, reject_with};
+use super::layout::{redirect, redirect_to_fragment, reject_with};
 use super::{AdminUi, RejectedInput, TYPED_CHARS_MAX, Workspace, findings, links};
 use crate::admin::Workspaces as _;
 use crate::i18n::admin::{self as msg, failures};
@@ -123,7 +123,7 @@ fn form_page(
         @if let Some((name, problem)) = failed {
             div.errors role="alert" {
                 h2 { (text(msg::UNREADABLE)) ": " (name) }
-                (failure(ui.language(), &problem))
+                (failure_explanation(ui.language(), &problem))
             }
         }
         section {
@@ -152,30 +152,32 @@ fn form_page(
         }
         (inventory_links(ui))
     };
-    ui.around(text(msg::IMPORT), "/share/import", &main)
+    ui.in_layout(text(msg::IMPORT), "/share/import", &main)
 }
 
 /// Explains why a catalogue could not be read, and folds the parser's own message.
-fn failure(language: Language, problem: &Problem) -> Html {
+fn failure_explanation(language: Language, problem: &Problem) -> Html {
     let message = problem.detail.as_str();
-    let cells: Vec<_> = message.lines().skip(1).filter_map(from_message::cell_error).collect();
-    let located = match problem.line {
+    // The message about a spreadsheet has one line for each cell, after a heading.
+    let cell_errors: Vec<_> =
+        message.lines().skip(1).filter_map(from_message::cell_error).collect();
+    let message_with_line = match problem.line {
         Some(line) => format!("line {line}: {message}"),
         None => message.to_owned(),
     };
 
     html! {
-        @if cells.is_empty() {
+        @if cell_errors.is_empty() {
             p {
                 (technical::explanation(message).unwrap_or(failures::NOT_A_CATALOGUE).text(language))
                 @if let Some(line) = problem.line { " " (general::ON_LINE.text(language)) " " (line) "." }
             }
         } @else {
             p { (failures::CORRECT_CELLS.text(language)) }
-            ul { @for cell in &cells { li { (technical::cell_error(language, cell)) } } }
-            @if cells.len() + 1 < message.lines().count() { p { (failures::MORE_CELLS.text(language)) } }
+            ul { @for cell in &cell_errors { li { (technical::cell_error(language, cell)) } } }
+            @if cell_errors.len() + 1 < message.lines().count() { p { (failures::MORE_CELLS.text(language)) } }
         }
-        (technical::english(language, [located.as_str()].into_iter().chain(problem.hint.as_deref())))
+        (technical::english(language, [message_with_line.as_str()].into_iter().chain(problem.hint.as_deref())))
     }
 }
 
@@ -229,7 +231,7 @@ pub(super) async fn read_file(app: App, request: Request) -> PageResult {
     };
 
     if bytes.is_empty() {
-        return redirect(language, "/share/import", [("fault", "file")], "file");
+        return redirect_to_fragment(language, "/share/import", [("fault", "file")], "file");
     }
 
     // The extension is only a hint, because it may not match the content.
@@ -238,7 +240,7 @@ pub(super) async fn read_file(app: App, request: Request) -> PageResult {
     let task = app.publisher.task(place, language, Some(CheckOptions::default().profile));
     let read = app.publisher.readers().file(task, bytes).await;
     match read {
-        Err(error) => unreadable(&app, &signed, name, &PublishError::from(error).into()),
+        Err(error) => redirect_unreadable(&app, &signed, name, &PublishError::from(error).into()),
         Ok(reading) => stage(&app, &signed, name, reading.into()).await,
     }
 }
@@ -246,24 +248,24 @@ pub(super) async fn read_file(app: App, request: Request) -> PageResult {
 /// Fetches a catalogue from a URL, and stages it.
 pub(super) async fn read_address(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let language = signed.language();
-    let address = address_meant(fields.one("address"));
+    let address = address_meant(fields.value("address"));
     if dela_core::fetch::check_address(&address).is_err() {
         let typed = RejectedInput {
             address: address.chars().take(TYPED_CHARS_MAX).collect(),
             ..RejectedInput::default()
         };
         app.with_workspace(&signed.key, |workspace| workspace.typed = typed);
-        return redirect(language, "/share/import", [("fault", "address")], "address");
+        return redirect_to_fragment(language, "/share/import", [("fault", "address")], "address");
     }
     let scheduler = app.scheduler()?.clone();
     match scheduler.read_once(&address, Some(findings::options(language))).await? {
-        Err(error) => unreadable(&app, &signed, address, &error.into()),
+        Err(error) => redirect_unreadable(&app, &signed, address, &error.into()),
         Ok(reading) => stage(&app, &signed, address, reading.into()).await,
     }
 }
 
 /// Stores the parse error in the session, and redirects to the form that shows it.
-fn unreadable(app: &App, signed: &SignedIn, name: String, error: &ApiError) -> PageResult {
+fn redirect_unreadable(app: &App, signed: &SignedIn, name: String, error: &ApiError) -> PageResult {
     let staged = StagedImport {
         name,
         at: now(),
@@ -273,7 +275,7 @@ fn unreadable(app: &App, signed: &SignedIn, name: String, error: &ApiError) -> P
         fault: Some(error.problem.clone()),
     };
     app.with_workspace(&signed.key, |workspace| workspace.import = Some(staged));
-    redirect(signed.language(), "/share/import", [("fault", "unreadable")], "")
+    redirect(signed.language(), "/share/import", [("fault", "unreadable")])
 }
 
 /// Computes the changes in a dry run, and stores them in the session with the catalogue.
@@ -283,7 +285,7 @@ async fn stage(app: &App, signed: &SignedIn, name: String, reading: Arc<Reading>
     let merged = app.publisher.merge_inventory(Arc::clone(&reading), findings::options(language));
     let findings = match merged.await {
         Ok(merged) => ImportFindings::of(&merged.account),
-        Err(error) => return unreadable(app, signed, name, &error.into()),
+        Err(error) => return redirect_unreadable(app, signed, name, &error.into()),
     };
     let report = dry_run(app, &reading, language).await?;
     let staged =
@@ -291,7 +293,7 @@ async fn stage(app: &App, signed: &SignedIn, name: String, reading: Arc<Reading>
     app.with_workspace(&signed.key, |workspace| workspace.import = None);
     evict_imports(app, now());
     app.with_workspace(&signed.key, |workspace| workspace.import = Some(staged));
-    redirect(language, "/share/import/difference", [], "")
+    redirect(language, "/share/import/difference", [])
 }
 
 async fn dry_run(
@@ -306,7 +308,7 @@ async fn dry_run(
 
 /// Evicts expired imports from all sessions, and then the oldest until there is room for one more.
 fn evict_imports(app: &App, now: Timestamp) {
-    let mut times = Vec::new();
+    let mut staged_at = Vec::new();
     app.for_each_workspace(|workspace| {
         if is_expired(workspace, now) {
             workspace.import = None;
@@ -314,13 +316,13 @@ fn evict_imports(app: &App, now: Timestamp) {
         if let Some(staged) = &workspace.import
             && staged.reading.is_some()
         {
-            times.push(staged.at);
+            staged_at.push(staged.at);
         }
     });
 
-    times.sort_unstable();
-    while times.len() >= STAGED_MAX {
-        let oldest = times.remove(0);
+    staged_at.sort_unstable();
+    while staged_at.len() >= STAGED_MAX {
+        let oldest = staged_at.remove(0);
         app.for_each_workspace(|workspace| {
             if workspace.import.as_ref().is_some_and(|staged| staged.at == oldest) {
                 workspace.import = None;
@@ -334,7 +336,7 @@ fn is_expired(workspace: &Workspace, now: Timestamp) -> bool {
 }
 
 /// Returns the session's staged import, unless it has expired or failed.
-fn staged(app: &App, signed: &SignedIn) -> Option<StagedImport> {
+fn find_staged(app: &App, signed: &SignedIn) -> Option<StagedImport> {
     let found = app.with_workspace(&signed.key, |workspace| {
         if is_expired(workspace, now()) {
             workspace.import = None;
@@ -351,7 +353,7 @@ fn gone(language: Language) -> Rejection {
 /// Shows the changes that the staged import would make.
 pub(super) async fn difference(app: App, signed: SignedIn) -> PageResult {
     let fault = signed.param("fault");
-    let staged = staged(&app, &signed).filter(|staged| staged.reading.is_some());
+    let staged = find_staged(&app, &signed).filter(|staged| staged.reading.is_some());
     let staged = staged.ok_or_else(|| gone(signed.language()))?;
     Ok(signed.show(app, move |_, ui| Ok(difference_page(ui, &staged, &fault))).await)
 }
@@ -373,13 +375,13 @@ fn difference_page(ui: &AdminUi<'_>, staged: &StagedImport, fault: &str) -> Html
         @if fault == "shrink" {
             div.errors role="alert" { p { a href="#allow_shrink" { (text(msg::SHRINK_NEEDED)) } } }
         }
-        (counts(ui, report))
-        (files(ui, report))
+        (change_counts(ui, report))
+        (affected_files(ui, report))
         @if is_unchanged {
             p.done { "✓ " (text(msg::NOTHING_DIFFERS)) }
             p { a.button href=(ui.path("/share/import")) { (text(msg::BACK)) } }
         } @else {
-            (changes(ui, report))
+            (change_lists(ui, report))
             (ui.form("/share/import/do", &[], &html! {
                 @if shrinks {
                     div.errors {
@@ -404,20 +406,20 @@ fn difference_page(ui: &AdminUi<'_>, staged: &StagedImport, fault: &str) -> Html
                 p.quiet { (text(msg::IMPORT_KEPT)) }
             }))
         }
-        (more(ui, staged))
+        (warnings_and_findings(ui, staged))
     };
-    ui.around(text(msg::DIFFERENCE), "/share/import", &main)
+    ui.in_layout(text(msg::DIFFERENCE), "/share/import", &main)
 }
 
 /// Lists the files that move to the trash, and the datasets that are kept for their files.
-fn files(ui: &AdminUi<'_>, report: &ImportOutcome) -> Html {
+fn affected_files(ui: &AdminUi<'_>, report: &ImportOutcome) -> Html {
     html! {
         (by_dataset(ui, FILES_WILL_BE_TRASHED, &report.more.trashed_files))
         (by_dataset(ui, KEPT_FOR_FILES, &report.more.kept_for_files))
     }
 }
 
-fn counts(ui: &AdminUi<'_>, report: &ImportReport) -> Html {
+fn change_counts(ui: &AdminUi<'_>, report: &ImportReport) -> Html {
     let rows = [
         (msg::CREATED, report.created),
         (msg::CHANGED, report.changed),
@@ -434,7 +436,7 @@ fn counts(ui: &AdminUi<'_>, report: &ImportReport) -> Html {
 }
 
 /// Lists the changes by kind, withdrawals first.
-fn changes(ui: &AdminUi<'_>, report: &ImportReport) -> Html {
+fn change_lists(ui: &AdminUi<'_>, report: &ImportReport) -> Html {
     let kinds: [(ChangeKind, Words, u64); 3] = [
         (ChangeKind::Withdrawn, msg::WITHDRAWN, report.withdrawn),
         (ChangeKind::Created, msg::CREATED, report.created),
@@ -463,31 +465,31 @@ fn changes(ui: &AdminUi<'_>, report: &ImportReport) -> Html {
 }
 
 /// Shows the warnings, the statements that are not imported, and the validation findings.
-fn more(ui: &AdminUi<'_>, staged: &StagedImport) -> Html {
+fn warnings_and_findings(ui: &AdminUi<'_>, staged: &StagedImport) -> Html {
     let StagedImport { report, findings, .. } = staged;
-    let of_rule =
+    let warnings_of_rule =
         |rule: &'static str| report.warnings.iter().filter(move |warning| warning.rule == rule);
-    let warning = ui.text(crate::i18n::admin::IDENTITY_NUMBER);
-    let mut of_inventory: Vec<_> =
+    let identity_number_warning = ui.text(crate::i18n::admin::IDENTITY_NUMBER);
+    let mut inventory_warnings: Vec<_> =
         report.warnings.iter().filter(|finding| finding.rule.starts_with("inventory-")).collect();
     // Rows that are held matter more than columns that are not imported.
-    of_inventory.sort_by_key(|finding| finding.rule == "inventory-unknown-column");
+    inventory_warnings.sort_by_key(|finding| finding.rule == "inventory-unknown-column");
 
     html! {
-        @for finding in of_rule(RULE_UNCLEAR) { p.warning { (finding.subject) ": " (finding.message) ". " (finding.remedy) } }
-        @for finding in of_inventory.into_iter().take(INVENTORY_WARNINGS_SHOWN) {
+        @for finding in warnings_of_rule(RULE_UNCLEAR) { p.warning { (finding.subject) ": " (finding.message) ". " (finding.remedy) } }
+        @for finding in inventory_warnings.into_iter().take(INVENTORY_WARNINGS_SHOWN) {
             p.warning {
                 (finding.message)
                 @if let Some(row) = finding.line { " (" (ui.text(general::ROW)) " " (row) ")" }
                 ". " (finding.remedy)
             }
         }
-        @for finding in of_rule(dela_core::publish::descriptions::identity_numbers::RULE) {
+        @for finding in warnings_of_rule(dela_core::publish::descriptions::identity_numbers::RULE) {
             @let change = report.changes.iter().find(|change| change.iri == finding.subject && !change.title.is_empty());
-            p.warning { (change.map_or(&finding.subject, |change| &change.title)) ": " (warning) }
+            p.warning { (change.map_or(&finding.subject, |change| &change.title)) ": " (identity_number_warning) }
         }
-        @for finding in of_rule("ckan-not-public") { p.warning { (finding.message) } }
-        @for finding in of_rule("kept-by-source") { div.warning { (findings::remark(ui.language(), finding, None)) } }
+        @for finding in warnings_of_rule("ckan-not-public") { p.warning { (finding.message) } }
+        @for finding in warnings_of_rule("kept-by-source") { div.warning { (findings::remark(ui.language(), finding, None)) } }
         @if report.not_carried.triples > 0 {
             details {
                 summary {
@@ -512,20 +514,20 @@ fn more(ui: &AdminUi<'_>, staged: &StagedImport) -> Html {
 /// Applies the staged import, if its changes are still those that were shown.
 pub(super) async fn execute(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let language = signed.language();
-    let allow_shrink = fields.one("allow_shrink") == "yes";
-    let adds_only = fields.one("keep") == "yes";
+    let allow_shrink = fields.value("allow_shrink") == "yes";
+    let adds_only = fields.value("keep") == "yes";
 
-    let Some(shown) = staged(&app, &signed) else { return Err(gone(language)) };
-    let Some(reading) = shown.reading.clone() else { return Err(gone(language)) };
-    if shrinks(&shown.report) && !allow_shrink && !adds_only {
-        return redirect(language, "/share/import/difference", [("fault", "shrink")], "");
+    let Some(previewed) = find_staged(&app, &signed) else { return Err(gone(language)) };
+    let Some(reading) = previewed.reading.clone() else { return Err(gone(language)) };
+    if shrinks(&previewed.report) && !allow_shrink && !adds_only {
+        return redirect(language, "/share/import/difference", [("fault", "shrink")]);
     }
 
     let rerun = dry_run(&app, &reading, language).await?;
-    if fingerprint(&rerun) != fingerprint(&shown.report) {
-        let moved = StagedImport { at: now(), report: rerun, ..shown };
+    if fingerprint(&rerun) != fingerprint(&previewed.report) {
+        let moved = StagedImport { at: now(), report: rerun, ..previewed };
         app.with_workspace(&signed.key, |workspace| workspace.import = Some(moved));
-        return redirect(language, "/share/import/difference", [("fault", "moved")], "");
+        return redirect(language, "/share/import/difference", [("fault", "moved")]);
     }
 
     // The import continues even if the client disconnects.
@@ -536,28 +538,28 @@ pub(super) async fn execute(app: App, Submitted { signed, fields }: Submitted) -
         async move { publisher.import_read_with(reading, &request, UploadPolicy::Keep).await };
     let report = app.clear_unread_links(run_to_completion(import).await?);
 
-    let finished = StagedImport { at: now(), reading: None, report, ..shown };
+    let finished = StagedImport { at: now(), reading: None, report, ..previewed };
     app.with_workspace(&signed.key, |workspace| workspace.import = Some(finished));
-    redirect(language, "/share/import/report", [], "")
+    redirect(language, "/share/import/report", [])
 }
 
 /// Shows the report of a completed import.
 pub(super) async fn report(app: App, signed: SignedIn) -> PageResult {
-    let staged = staged(&app, &signed).filter(|staged| staged.reading.is_none());
+    let staged = find_staged(&app, &signed).filter(|staged| staged.reading.is_none());
     let staged = staged.ok_or_else(|| gone(signed.language()))?;
-    let make = move |_: &_, ui: &AdminUi<'_>| {
+    let render = move |_: &_, ui: &AdminUi<'_>| {
         let main = html! {
             h1 { (ui.text(msg::IMPORT)) }
             (ui.success(msg::IMPORT_DONE))
             p { (ui.text(msg::READ_FROM)) " " code { (staged.name) } }
-            (counts(ui, &staged.report))
-            (files(ui, &staged.report))
-            (changes(ui, &staged.report))
-            (more(ui, &staged))
+            (change_counts(ui, &staged.report))
+            (affected_files(ui, &staged.report))
+            (change_lists(ui, &staged.report))
+            (warnings_and_findings(ui, &staged))
             (links::suggestion(ui, &staged.report))
             p { a.button href=(ui.path("/share/datasets")) { (ui.text(msg::OWN)) } }
         };
-        Ok(ui.around(ui.text(msg::IMPORT), "/share/import", &main))
+        Ok(ui.in_layout(ui.text(msg::IMPORT), "/share/import", &main))
     };
-    Ok(signed.show(app, make).await)
+    Ok(signed.show(app, render).await)
 }

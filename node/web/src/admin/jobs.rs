@@ -14,7 +14,7 @@ use dela_protocol::id::EntityId;
 use maud::{Html, html};
 
 use super::auth::{self, SignedIn, Submitted, run_blocking};
-use super::field::{Fields, Line};
+use super::field::{Fields, Input};
 use super::findings::technical;
 use super::health::problems::plain;
 use super::layout::redirect;
@@ -38,6 +38,9 @@ const REMOVE_PATH: &str = "/share/jobs/remove";
 /// The jobs on one page, which keeps it below 100 kB.
 const LISTED: usize = 40;
 
+/// The interval of a job that states none.
+const DAILY_MINUTES: u32 = 1_440;
+
 /// How long a request waits for a run before the page shows its progress.
 const WAIT: Duration = Duration::from_secs(3);
 
@@ -55,17 +58,17 @@ async fn page(app: App, signed: SignedIn) -> PageResult {
     let jobs = app.jobs()?;
     let id = signed.param("id");
     let first: usize = signed.param("from").parse().unwrap_or_default();
-    let make = move |_: &_, ui: &AdminUi<'_>| {
+    let render = move |_: &_, ui: &AdminUi<'_>| {
         Ok(if id.is_empty() {
-            list(ui, &jobs.list().jobs, first)
+            jobs_page(ui, &jobs.list().jobs, first)
         } else {
-            one(ui, &jobs.get(&id)?, &jobs.log(&id)?, None)
+            job_page(ui, &jobs.get(&id)?, &jobs.log(&id)?, None)
         })
     };
-    Ok(signed.show(app, make).await)
+    Ok(signed.show(app, render).await)
 }
 
-fn list(ui: &AdminUi<'_>, jobs: &[Job], first: usize) -> Html {
+fn jobs_page(ui: &AdminUi<'_>, jobs: &[Job], first: usize) -> Html {
     let next = first.saturating_add(LISTED);
     let main = html! {
         h1 { (ui.text(super::places::FETCHING)) }
@@ -75,16 +78,16 @@ fn list(ui: &AdminUi<'_>, jobs: &[Job], first: usize) -> Html {
         h2 { (ui.text(msg::NAME)) }
         p { (ui.text(msg::TEXT)) }
         @if jobs.is_empty() { p { (ui.text(msg::NONE)) } } @else {
-            ul.own { @for job in jobs.iter().skip(first).take(LISTED) { (row(ui, job)) } }
+            ul.own { @for job in jobs.iter().skip(first).take(LISTED) { (job_row(ui, job)) } }
         }
         @if jobs.len() > next {
             p { a href=(ui.path_with(PATH, [("from", &*next.to_string())])) { (ui.text(msg::MORE)) } }
         }
     };
-    ui.around(ui.text(msg::NAME), PATH, &main)
+    ui.in_layout(ui.text(msg::NAME), PATH, &main)
 }
 
-fn row(ui: &AdminUi<'_>, job: &Job) -> Html {
+fn job_row(ui: &AdminUi<'_>, job: &Job) -> Html {
     html! { li {
         div { (summary(ui, job)) }
         (ui.link_button(&ui.path_with(PATH, [("id", &*job.id)]), msg::OPEN, &job.label()))
@@ -98,7 +101,7 @@ pub(super) fn of_dataset(ui: &AdminUi<'_>, all: &[Job], dataset: EntityId) -> Ht
     html! {
         @if !own.is_empty() {
             h2 { (ui.text(msg::NAME)) }
-            ul.own { @for job in own { (row(ui, job)) } }
+            ul.own { @for job in own { (job_row(ui, job)) } }
         }
     }
 }
@@ -155,7 +158,7 @@ fn failure(ui: &AdminUi<'_>, reason: Reason, message: Option<&str>) -> Html {
     }
 }
 
-fn refusal(ui: &AdminUi<'_>, error: Option<&JobError>) -> Html {
+fn error_notice(ui: &AdminUi<'_>, error: Option<&JobError>) -> Html {
     html! {
         @if let Some(error) = error {
             div.errors role="alert" {
@@ -167,7 +170,7 @@ fn refusal(ui: &AdminUi<'_>, error: Option<&JobError>) -> Html {
 }
 
 fn interval(frame: &Frame, job: &NewJob) -> String {
-    let minutes = job.every_minutes.unwrap_or(1_440);
+    let minutes = job.every_minutes.unwrap_or(DAILY_MINUTES);
     let named = msg::INTERVALS.iter().find(|(value, _)| value.parse() == Ok(minutes));
     let other =
         || format!("{} {}", frame.language.number(minutes.into()), frame.text(msg::MINUTES));
@@ -180,13 +183,12 @@ pub(super) fn notice(frame: &Frame, job: &NewJob) -> Html {
     html! { p.notice role="note" { (frame.text(text)) " " (interval(frame, job).to_lowercase()) "." } }
 }
 
-fn controls(ui: &AdminUi<'_>) -> Fields<'static> {
+fn form_controls(ui: &AdminUi<'_>) -> Fields<'static> {
     Fields { language: ui.language(), faults: &[], kept: &[] }
 }
 
 fn schedule_fields(ui: &AdminUi<'_>, job: &NewJob) -> Html {
-    // The default is daily.
-    let every = job.every_minutes.unwrap_or(1_440).to_string();
+    let every = job.every_minutes.unwrap_or(DAILY_MINUTES).to_string();
     let current = interval(ui.frame, job);
     let mut options = msg::INTERVALS.map(|(value, name)| (value, ui.text(name))).to_vec();
     // An interval that is not a standard choice is added, so that saving the form keeps it.
@@ -194,35 +196,40 @@ fn schedule_fields(ui: &AdminUi<'_>, job: &NewJob) -> Html {
         options.push((&every, &current));
     }
     html! {
-        (controls(ui).select(Line::new("every", msg::EVERY, &every), &options))
-        (controls(ui).line(Line::new("at", msg::AT, job.at.as_deref().unwrap_or_default()).hint(msg::AT_HINT)))
+        (form_controls(ui).select(Input::new("every", msg::EVERY, &every), &options))
+        (form_controls(ui).input(Input::new("at", msg::AT, job.at.as_deref().unwrap_or_default()).hint(msg::AT_HINT)))
     }
 }
 
 fn query_field(ui: &AdminUi<'_>, job: &NewJob) -> Html {
-    let line = Line::new("query", msg::QUERY, job.query.as_deref().unwrap_or_default());
-    controls(ui).area(line.hint(msg::QUERY_HINT).required(), 5)
+    let line = Input::new("query", msg::QUERY, job.query.as_deref().unwrap_or_default());
+    form_controls(ui).textarea(line.hint(msg::QUERY_HINT).required(), 5)
 }
 
 /// Reads a job's settings from a form. An empty field is left unset.
-fn typed(fields: &auth::Fields) -> NewJob {
+fn job_from_form(fields: &auth::Fields) -> NewJob {
     let text = |name| {
-        Some(fields.one(name).trim().replace("\r\n", "\n")).filter(|value| !value.is_empty())
+        Some(fields.value(name).trim().replace("\r\n", "\n")).filter(|value| !value.is_empty())
     };
     let mut job = NewJob::default();
     job.from = text("from").unwrap_or_default();
     job.file = text("file").unwrap_or_default();
     job.query = text("query");
     job.at = text("at");
-    job.every_minutes = fields.one("every").parse().ok();
+    job.every_minutes = fields.value("every").parse().ok();
     job
 }
 
 /// Shows a job's page. `refused` has the settings that were just rejected, and the error.
-fn one(ui: &AdminUi<'_>, job: &Job, log: &JobLog, refused: Option<&(NewJob, JobError)>) -> Html {
+fn job_page(
+    ui: &AdminUi<'_>,
+    job: &Job,
+    log: &JobLog,
+    refused: Option<&(NewJob, JobError)>,
+) -> Html {
     let id = &job.id;
     let file = job.label();
-    let shown = refused.map_or(&job.definition, |(typed, _)| typed);
+    let settings = refused.map_or(&job.definition, |(typed, _)| typed);
     let is_removed = job.last_run.as_ref().and_then(Reason::of_run) == Some(Reason::Removed);
     let has_removed_file =
         job.files.iter().any(|file| file.known_state() == Some(JobState::Removed));
@@ -230,7 +237,7 @@ fn one(ui: &AdminUi<'_>, job: &Job, log: &JobLog, refused: Option<&(NewJob, JobE
 
     let main = html! {
         h1 { (file) }
-        (refusal(ui, refused.map(|(_, error)| error)))
+        (error_notice(ui, refused.map(|(_, error)| error)))
         (summary(ui, job))
         @if job.is(JobState::Running) { p { a href=(ui.path_with(PATH, [("id", &**id)])) { (ui.text(msg::UPDATE)) } } }
         @if ui.may_open(CHANGE_PATH) {
@@ -244,9 +251,9 @@ fn one(ui: &AdminUi<'_>, job: &Job, log: &JobLog, refused: Option<&(NewJob, JobE
             }
             h2 { (ui.text(msg::SETTINGS)) }
             (ui.form(CHANGE_PATH, &[("id", id)], &html! {
-                (controls(ui).line(Line::new("from", msg::SOURCE, &shown.from).required()))
-                @if job.definition.query.is_some() || shown.from.starts_with("database:") { (query_field(ui, shown)) }
-                (schedule_fields(ui, shown))
+                (form_controls(ui).input(Input::new("from", msg::SOURCE, &settings.from).required()))
+                @if job.definition.query.is_some() || settings.from.starts_with("database:") { (query_field(ui, settings)) }
+                (schedule_fields(ui, settings))
                 (ui.submit_or_cancel(general::SAVE, PATH))
             }))
             details {
@@ -259,31 +266,42 @@ fn one(ui: &AdminUi<'_>, job: &Job, log: &JobLog, refused: Option<&(NewJob, JobE
             h2 { (ui.text(msg::FILES)) }
             ul #files { @for file in &job.files { li { (file_state(ui, file)) } } }
         }
-        @if !log.runs.is_empty() {
-            h2 { (ui.text(msg::LOG)) }
-            ul { @for run in &log.runs { li {
-                (moment(run.started_at)) ": " (ui.text(msg::state(run.known_outcome().map(JobState::Idle))))
-                @if let Some(count) = run.rows { ", " (rows(ui.frame, count)) }
-                @if let Some(message) = &run.message { (technical::english(ui.language(), [&**message])) }
-            } } }
-        }
+        @if !log.runs.is_empty() { (run_log(ui, log)) }
     };
-    ui.around(file, PATH, &main)
+    ui.in_layout(file, PATH, &main)
+}
+
+fn run_log(ui: &AdminUi<'_>, log: &JobLog) -> Html {
+    html! {
+        h2 { (ui.text(msg::LOG)) }
+        ul {
+            @for run in &log.runs {
+                @let state = run.known_outcome().map(JobState::Idle);
+                li {
+                    (moment(run.started_at)) ": " (ui.text(msg::state(state)))
+                    @if let Some(count) = run.rows { ", " (rows(ui.frame, count)) }
+                    @if let Some(message) = &run.message {
+                        (technical::english(ui.language(), [message.as_str()]))
+                    }
+                }
+            }
+        }
+    }
 }
 
 async fn run(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let job = app.jobs()?.run_now(fields.one("id"), WAIT).await?;
-    redirect(signed.language(), PATH, [("id", &*job.id)], "")
+    let job = app.jobs()?.run_now(fields.value("id"), WAIT).await?;
+    redirect(signed.language(), PATH, [("id", &*job.id)])
 }
 
 async fn change(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let jobs = app.jobs()?;
-    let id = fields.one("id").to_owned();
-    let typed = typed(&fields);
+    let id = fields.value("id").to_owned();
+    let typed = job_from_form(&fields);
 
     let mut change = JobChange::default();
     // The pause and resume buttons send only `paused`, and must not clear the other settings.
-    change.is_paused = fields.one("paused").parse().ok();
+    change.is_paused = fields.value("paused").parse().ok();
     if change.is_paused.is_none() {
         let NewJob { from, query, every_minutes, at, .. } = typed.clone();
         change.from = Some(from);
@@ -295,16 +313,16 @@ async fn change(app: App, Submitted { signed, fields }: Submitted) -> PageResult
     let changed =
         run_blocking(move || Ok((jobs.change(&id, change), jobs.get(&id)?, jobs.log(&id)?)));
     match changed.await? {
-        (Ok(job), ..) => redirect(signed.language(), PATH, [("id", &*job.id)], ""),
+        (Ok(job), ..) => redirect(signed.language(), PATH, [("id", &*job.id)]),
         (Err(error), job, log) => {
             let page =
-                signed.show(app, move |_, ui| Ok(one(ui, &job, &log, Some(&(typed, error)))));
+                signed.show(app, move |_, ui| Ok(job_page(ui, &job, &log, Some(&(typed, error)))));
             Ok(with_status(page.await, StatusCode::UNPROCESSABLE_ENTITY))
         }
     }
 }
 
 async fn remove(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    run_blocking(move || Ok(app.jobs()?.remove(fields.one("id"))?)).await?;
-    redirect(signed.language(), PATH, [], "")
+    run_blocking(move || Ok(app.jobs()?.remove(fields.value("id"))?)).await?;
+    redirect(signed.language(), PATH, [])
 }

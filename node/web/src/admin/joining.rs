@@ -17,14 +17,14 @@ use dela_tables::schema::TableSchema;
 use maud::{Html, html};
 
 use super::auth::{SignedIn, run_blocking};
-use super::files::Chosen;
+use super::files::UploadTarget;
 use super::waiting::{Placement, WaitingFile};
 use super::{AdminUi, review};
 use crate::admin::draft::find_draft;
 use crate::i18n::language::Localised as _;
 use crate::i18n::{general, joining as msg};
 use crate::page::PageResult;
-use crate::public::table::cut;
+use crate::public::table::truncate;
 
 pub(super) mod check;
 pub(super) mod mapping;
@@ -119,7 +119,7 @@ impl Candidates {
     fn list(&self, ui: &AdminUi<'_>, id: &str) -> Html {
         let content = html! {
             select id=(id) name="specification" {
-                @for one in &self.offered { option value=(one.id) { (label(one)) } }
+                @for specification in &self.offered { option value=(specification.id) { (label(specification)) } }
             }
         };
         ui.field(id, msg::SPECIFICATION, None, &content)
@@ -138,7 +138,7 @@ impl Following {
     pub(super) async fn load(
         app: &App,
         signed: &SignedIn,
-        target: Chosen<'_>,
+        target: UploadTarget<'_>,
         file: &WaitingFile,
     ) -> PageResult<Self> {
         let is_settled = file.placement != Placement::Undecided && !file.is_misfit();
@@ -149,7 +149,7 @@ impl Following {
             return Ok(Self::default());
         };
 
-        let mut specifications = stated(app, signed, target).await?;
+        let mut specifications = stated_specifications(app, signed, target).await?;
         let index = app.index.clone();
         let joins = Vec::from_iter(file.joins.clone());
         let find = move || {
@@ -173,8 +173,8 @@ impl Following {
     /// Links to the specifications from above the table and its chart, which can fill several screens.
     pub(super) fn notice(&self, ui: &AdminUi<'_>) -> Html {
         html! {
-            @for (one, _) in &self.followed {
-                p.suggestion { a href="#following" { (ui.text(msg::FOLLOWS)) " " (one.title) } }
+            @for (specification, _) in &self.followed {
+                p.suggestion { a href="#following" { (ui.text(msg::FOLLOWS)) " " (specification.title) } }
             }
             @if let Some(first) = self.candidates.suggested.first() {
                 p.suggestion { a href="#following" { (ui.text(msg::RESEMBLES)) " " (first.specification.title) } }
@@ -185,7 +185,7 @@ impl Following {
     /// Shows the checks and the suggestions, within the form of the review.
     pub(super) fn panel(&self, ui: &AdminUi<'_>) -> Html {
         let Self { followed, candidates } = self;
-        let open = |specification: &Specification, text: Words| {
+        let mapping_button = |specification: &Specification, text: Words| {
             let text = html! { (ui.text(text)) span.hidden { " " (specification.title) } };
             html! { p { (review::button(ui, "button second", &format!("specification:{}", specification.id), &text)) } }
         };
@@ -195,9 +195,9 @@ impl Following {
                     @for (specification, check) in followed {
                         h3 { (ui.text(msg::FOLLOWS)) " " (specification.title) }
                         (report::show(ui, specification, check))
-                        (open(specification, msg::MAP_COLUMNS))
+                        (mapping_button(specification, msg::MAP_COLUMNS))
                     }
-                    (candidates.suggestions(ui, |specification| open(specification, msg::SEE_FIT)))
+                    (candidates.suggestions(ui, |specification| mapping_button(specification, msg::SEE_FIT)))
                     @if !candidates.offered.is_empty() {
                         details {
                             summary { (ui.text(msg::CHOOSE)) }
@@ -212,14 +212,14 @@ impl Following {
 }
 
 /// Returns the specifications that a published dataset, or the form of a draft, already names.
-async fn stated(
+async fn stated_specifications(
     app: &App,
     signed: &SignedIn,
-    target: Chosen<'_>,
+    target: UploadTarget<'_>,
 ) -> Result<Vec<Arc<Specification>>, ApiError> {
     let index = app.index.clone();
     match target {
-        Chosen::Dataset(dataset) => {
+        UploadTarget::Dataset(dataset) => {
             let dataset = dataset.to_owned();
             run_blocking(move || {
                 let id = index.record(&dataset.parse::<DatasetName>()?)?.entity();
@@ -227,7 +227,7 @@ async fn stated(
             })
             .await
         }
-        Chosen::Draft(id) => {
+        UploadTarget::Draft(id) => {
             let saved = find_draft(app, signed, id);
             let typed = Vec::from_iter(saved.map(|saved| saved.draft.conforms_to));
             run_blocking(move || Ok(index.specifications_claiming(&typed)?)).await
@@ -237,8 +237,12 @@ async fn stated(
 
 /// Returns a specification's label in a list. The author distinguishes those with the same title.
 fn label(specification: &Specification) -> String {
-    let version = specification.version.as_ref().map_or_default(|it| format!(" {it}"));
-    format!("{}{version} ({})", cut(&specification.title), cut(&specification.agency_name))
+    let version = specification.version.as_ref().map_or_default(|version| format!(" {version}"));
+    format!(
+        "{}{version} ({})",
+        truncate(&specification.title),
+        truncate(&specification.agency_name)
+    )
 }
 
 /// States how many of a specification's columns a file has.

@@ -135,13 +135,13 @@ impl AdminUi<'_> {
         self.holder.role >= required_role(&Method::GET, path)
     }
 
-    /// Wraps content in the admin menu and the site layout. `here` is the path of the current menu
-    /// item.
-    pub(super) fn around(&self, title: &str, here: &str, main: &Html) -> Html {
-        let whole = html! {
+    /// Wraps content in the admin menu and the site layout. `menu_path` is the path of the current
+    /// menu item.
+    pub(super) fn in_layout(&self, title: &str, menu_path: &str, main: &Html) -> Html {
+        let content = html! {
             div.wide.share {
                 div.tools {
-                    (places::menu(self, here))
+                    (places::menu(self, menu_path))
                     form method="post" action=(self.path("/share/sign-out")) {
                         (self.csrf_field())
                         a href=(self.path(guide::PATH)) { (self.text(guide::NAME)) }
@@ -149,12 +149,12 @@ impl AdminUi<'_> {
                         button.plain type="submit" { (self.text(msg::SIGN_OUT)) }
                     }
                 }
-                (places::pages(self, here))
+                (places::pages(self, menu_path))
                 @if self.holder.role == Role::Read { p.warning role="note" { (self.text(msg::ONLY_READS)) } }
                 (main)
             }
         };
-        self.frame.around(title, &html! {}, &whole)
+        self.frame.in_layout(title, &html! {}, &content)
     }
 }
 
@@ -187,6 +187,15 @@ pub(super) fn reject_with(
 
 /// Redirects to a path of this site with 303, and keeps the language.
 pub(super) fn redirect<'a>(
+    language: Language,
+    path: &str,
+    pairs: impl IntoIterator<Item = (&'a str, &'a str)>,
+) -> PageResult {
+    redirect_to_fragment(language, path, pairs, "")
+}
+
+/// Like [`redirect`], to the element with the id `fragment`, unless that is empty.
+pub(super) fn redirect_to_fragment<'a>(
     language: Language,
     path: &str,
     pairs: impl IntoIterator<Item = (&'a str, &'a str)>,

@@ -39,15 +39,15 @@ pub(super) async fn list(app: App, signed: SignedIn) -> Response {
 /// Turns link checking on or off.
 pub(super) async fn set_link_checking(app: App, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
-    let is_on = fields.one("is_on") == "yes";
+    let is_on = fields.value("is_on") == "yes";
     app.set_link_checking(is_on).await?;
-    redirect(signed.language(), PATH, [], "")
+    redirect(signed.language(), PATH, [])
 }
 
 /// Fetches one link now.
 pub(super) async fn fetch(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    app.fetch_links(Some(fields.one("link").trim())).await?;
-    redirect(signed.language(), PATH, [("done", "fetch")], "")
+    app.fetch_links(Some(fields.value("link").trim())).await?;
+    redirect(signed.language(), PATH, [("done", "fetch")])
 }
 
 fn page(ui: &AdminUi<'_>, list: &LinkList, closed: &[ClosedLink], is_fetching: bool) -> Html {
@@ -68,7 +68,8 @@ fn page(ui: &AdminUi<'_>, list: &LinkList, closed: &[ClosedLink], is_fetching: b
         }
     }
 
-    let bytes = |bytes: u64| size(ui.language(), &bytes.to_string()).unwrap_or_else(|| "0".into());
+    let format_bytes =
+        |bytes: u64| size(ui.language(), &bytes.to_string()).unwrap_or_else(|| "0".into());
     let main = html! {
         h1 { (text(msg::LINKS)) }
         @if is_fetching { (ui.success(jobs::FETCHING)) }
@@ -84,7 +85,7 @@ fn page(ui: &AdminUi<'_>, list: &LinkList, closed: &[ClosedLink], is_fetching: b
                 }
                 div {
                     dt { (text(msg::ROOM)) }
-                    dd { (bytes(list.bytes)) " " (text(general::OF)) " " (bytes(list.bytes_max)) }
+                    dd { (format_bytes(list.bytes)) " " (text(general::OF)) " " (format_bytes(list.bytes_max)) }
                 }
             }
             @if counts.contains_key(&LinkState::NoRoom) {
@@ -93,8 +94,8 @@ fn page(ui: &AdminUi<'_>, list: &LinkList, closed: &[ClosedLink], is_fetching: b
                     (technical::folded(ui.language(), &technical::with_code(text(msg::FULL_SETTING))))
                 }
             }
-            @if !troubled.is_empty() { (table(ui, &troubled)) }
-            (button(ui, true, "button second", text(msg::AGAIN)))
+            @if !troubled.is_empty() { (troubled_links_table(ui, &troubled)) }
+            (switch_form(ui, Switch::On, "button second", text(msg::AGAIN)))
             (ui.form(FETCH_PATH, &[], &html! {
                 (ui.field("link", msg::ADDRESS, None, &html! { input #link name="link" type="text" inputmode="url" required; }))
                 p { (ui.button(jobs::RUN, &"")) }
@@ -102,23 +103,33 @@ fn page(ui: &AdminUi<'_>, list: &LinkList, closed: &[ClosedLink], is_fetching: b
             section {
                 h2 { (text(msg::TURN_OFF)) }
                 p { (text(msg::OFF_TEXT)) }
-                (button(ui, false, "button second", text(msg::TURN_OFF)))
+                (switch_form(ui, Switch::Off, "button second", text(msg::TURN_OFF)))
             }
         } @else {
             p { (text(msg::IS_OFF)) }
-            (button(ui, true, "button", text(msg::TURN_ON)))
+            (switch_form(ui, Switch::On, "button", text(msg::TURN_ON)))
         }
     };
-    ui.around(text(msg::LINKS), PATH, &main)
+    ui.in_layout(text(msg::LINKS), PATH, &main)
 }
 
-fn button(ui: &AdminUi<'_>, is_on: bool, class: &str, text: &str) -> Html {
+#[derive(Clone, Copy)]
+enum Switch {
+    On,
+    Off,
+}
+
+fn switch_form(ui: &AdminUi<'_>, switch: Switch, class: &str, text: &str) -> Html {
+    let is_on = match switch {
+        Switch::On => "yes",
+        Switch::Off => "no",
+    };
     let button = html! { p { button class=(class) type="submit" { (text) } } };
-    ui.form(PATH, &[("is_on", &if is_on { "yes" } else { "no" })], &button)
+    ui.form(PATH, &[("is_on", &is_on)], &button)
 }
 
 /// Lists the links that need the publisher's attention.
-fn table(ui: &AdminUi<'_>, links: &[(&Link, Option<&ClosedLink>)]) -> Html {
+fn troubled_links_table(ui: &AdminUi<'_>, links: &[(&Link, Option<&ClosedLink>)]) -> Html {
     let text = |words| ui.text(words);
     html! {
         h2 { (text(msg::LOOK)) }
@@ -178,7 +189,7 @@ pub(super) fn suggestion(ui: &AdminUi<'_>, report: &ImportReport) -> Html {
                 h2 { (ui.text(msg::LINKS)) }
                 @let label = if report.unread_links == 1 { msg::ONE_SUGGESTED } else { msg::SUGGESTED };
                 p { (ui.language().number(report.unread_links)) " " (ui.text(label)) }
-                (button(ui, true, "button second", ui.text(msg::TURN_ON)))
+                (switch_form(ui, Switch::On, "button second", ui.text(msg::TURN_ON)))
             }
         }
     }

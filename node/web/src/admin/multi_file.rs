@@ -81,7 +81,7 @@ pub(super) fn summary(app: &App, ui: &AdminUi<'_>, view: &DatasetView) -> Result
         view.files.iter().filter_map(|file| file.newest()).flat_map(|newest| &newest.tables);
     let dataset = view.summary.id;
     Ok(html! {
-        (question(ui, dataset, &groups))
+        (grouping_question(ui, dataset, &groups))
         @for table in &tables {
             p { a href=(table_page(ui.frame, view, &table.address, 0)) { (table.name) } ": " (count(ui.frame, table)) }
             @if let Some(stated) = &table.calendar {
@@ -97,7 +97,7 @@ pub(super) fn summary(app: &App, ui: &AdminUi<'_>, view: &DatasetView) -> Result
 }
 
 /// Asks about the first group of like files that nobody has decided on.
-fn question(ui: &AdminUi<'_>, dataset: EntityId, groups: &FileGroups<'_>) -> Html {
+fn grouping_question(ui: &AdminUi<'_>, dataset: EntityId, groups: &FileGroups<'_>) -> Html {
     let Some(&first) = groups.undecided().first() else { return html! {} };
     let mut files = groups.joined_with(first);
     let table = files.iter().find_map(|file| groups.grouping().table_of(file));
@@ -124,7 +124,7 @@ async fn show(app: App, signed: SignedIn) -> PageResult {
     let is_saved = signed.param("done") == "tables";
     let node = app.clone();
 
-    let page = move |index: &Index, ui: &AdminUi<'_>| -> Result<Html, ApiError> {
+    let render = move |index: &Index, ui: &AdminUi<'_>| -> Result<Html, ApiError> {
         let view = index.dataset(&DatasetName::Id(dataset))?;
         let groups = index.file_groups(&view)?;
         let back = ui.path_with(files::PATH, [("dataset", &*dataset.to_string())]);
@@ -147,9 +147,9 @@ async fn show(app: App, signed: SignedIn) -> PageResult {
                 p { (button(ui, "files", CREATE)) }
             }))
         };
-        Ok(ui.around(ui.text(TITLE), "/share/datasets", &main))
+        Ok(ui.in_layout(ui.text(TITLE), "/share/datasets", &main))
     };
-    Ok(signed.show(app, page).await)
+    Ok(signed.show(app, render).await)
 }
 
 fn file_choices(
@@ -179,22 +179,22 @@ fn table_forms(
     number: usize,
 ) -> Html {
     let dataset = groups.grouping().dataset;
-    let form =
+    let table_form =
         |content: Html| ui.form(PATH, &[("dataset", &dataset), ("table", &table.name)], &content);
-    let rule = |text: String, field: &str, value: &str| {
-        form(
+    let undo_rule_form = |text: String, field: &str, value: &str| {
+        table_form(
             html! { p { (text) " " button.plain type="submit" name=(field) value=(value) { (ui.text(UNDO)) } } },
         )
     };
     html! {
         h2 { (table.name) }
-        (form(html! {
+        (table_form(html! {
             (file_choices(ui, groups, Some(table), number))
             p.buttons { (button(ui, "files", SAVE)) (button(ui, "dissolve", DISSOLVE)) }
         }))
-        @for pattern in &table.patterns { (rule(format!("{} {pattern}.", ui.text(PATTERN)), "pattern", pattern)) }
+        @for pattern in &table.patterns { (undo_rule_form(format!("{} {pattern}.", ui.text(PATTERN)), "pattern", pattern)) }
         @for (old, new) in &table.renamed {
-            (rule(format!("{} {old} {} {new}.", ui.text(COLUMN), ui.text(SAME_AS)), "old", old))
+            (undo_rule_form(format!("{} {old} {} {new}.", ui.text(COLUMN), ui.text(SAME_AS)), "old", old))
         }
     }
 }
@@ -211,7 +211,7 @@ fn rename_form(
         return html! {};
     }
 
-    let choice = |field: &str, label: Words| {
+    let column_select = |field: &str, label: Words| {
         html! { div.field {
             label for={ (field) (number) } { (ui.text(label)) }
             select id={ (field) (number) } name=(field) required {
@@ -223,42 +223,35 @@ fn rename_form(
 
     html! {
         h3 { (ui.text(RENAMED)) }
-        ul { @for (name, files) in columns { li {
-            strong { (name) } " " (ui.text(LACKING)) " " (files[..files.len().min(3)].join(", "))
-            @if files.len() > 3 { " … (" (files.len()) ")" }
+        ul { @for (name, lacking_files) in columns { li {
+            strong { (name) } " " (ui.text(LACKING)) " " (lacking_files[..lacking_files.len().min(3)].join(", "))
+            @if lacking_files.len() > 3 { " … (" (lacking_files.len()) ")" }
         } } }
         (ui.form(PATH, &[("dataset", &dataset), ("table", &table)], &html! {
-            (choice("old", COLUMN)) (choice("new", SAME_AS)) p { (button(ui, "rename", JOIN)) }
+            (column_select("old", COLUMN)) (column_select("new", SAME_AS)) p { (button(ui, "rename", JOIN)) }
         }))
     }
 }
 
-fn change_of(fields: &Fields) -> TableChange {
-    let values_of = |wanted: &str| -> Vec<String> {
-        fields
-            .pairs()
-            .filter(|(name, _)| *name == wanted)
-            .map(|(_, value)| value.to_owned())
-            .collect()
-    };
-
+fn read_table_change(fields: &Fields) -> TableChange {
     let mut change = TableChange::default();
-    change.table = Some(fields.one("table").trim().to_owned());
+    change.table = Some(fields.value("table").trim().to_owned());
     if calendar::read_answer(fields, &mut change) {
         return change;
     }
-    match fields.one("do") {
+    match fields.value("do") {
         "dissolve" => change.dissolve = true,
-        "separate" => change.separate = values_of("file"),
+        "separate" => change.separate = fields.all("file"),
         _ => {
             // Only the files that the form showed as parts can leave, so a newer one stays.
-            change.add = values_of("file");
+            change.add = fields.all("file");
             change.separate =
-                values_of("was").into_iter().filter(|file| !change.add.contains(file)).collect();
-            change.drop_patterns = values_of("pattern");
-            change.rename = values_of("old")
+                fields.all("was").into_iter().filter(|file| !change.add.contains(file)).collect();
+            change.drop_patterns = fields.all("pattern");
+            change.rename = fields
+                .all("old")
                 .into_iter()
-                .map(|old| (old, fields.one("new").to_owned()))
+                .map(|old| (old, fields.value("new").to_owned()))
                 .collect();
         }
     }
@@ -267,14 +260,14 @@ fn change_of(fields: &Fields) -> TableChange {
 
 async fn save(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let language = signed.language();
-    let dataset = own_dataset(&app, fields.one("dataset"), language).await?;
-    let change = change_of(&fields);
+    let dataset = own_dataset(&app, fields.value("dataset"), language).await?;
+    let change = read_table_change(&fields);
     run_to_completion(async move { grouping::change(&app.publisher, dataset, change).await })
         .await?;
 
     // These actions answer a question on the dataset's page of files, so they return there.
     let is_answer =
-        matches!(fields.one("do"), "parts" | "separate" | "adds-up" | "snapshots" | "no-periods");
+        matches!(fields.value("do"), "parts" | "separate" | "adds-up" | "snapshots" | "no-periods");
     let page = if is_answer { files::PATH } else { PATH };
-    redirect(language, page, [("dataset", fields.one("dataset")), ("done", "tables")], "")
+    redirect(language, page, [("dataset", fields.value("dataset")), ("done", "tables")])
 }

@@ -17,7 +17,7 @@ use dela_search::note_words;
 use maud::{Html, html};
 
 use super::auth::{Fields, SignedIn, Submitted};
-use super::field::{Fields as Form, Line};
+use super::field::{Fields as Form, Input};
 use super::findings::technical;
 use super::layout::redirect;
 use super::{AdminUi, findings};
@@ -53,50 +53,65 @@ pub(super) async fn submit(app: App, Submitted { signed, fields }: Submitted) ->
     response
 }
 
+/// The result of trying to publish a note.
+enum Attempt {
+    Published(NoteOutcome),
+    /// A dry run has found similar entries or personal data.
+    NeedsConfirmation(NoteOutcome),
+}
+
 /// Publishes a note, or shows its form again with the warnings or the reason that it was refused.
 async fn publish(app: App, signed: SignedIn, fields: Fields) -> PageResult {
     let language = signed.language();
-    let new = new_note(&fields, language);
-    let is_meant = fields.one("anyway") == "yes" || new.kind == NoteKind::Answer;
-    let was_warned = fields.one("warned") == "yes";
+    let note = new_note(&fields, language);
+    let accepts_similar = fields.value("anyway") == "yes" || note.kind == NoteKind::Answer;
+    let was_warned = fields.value("warned") == "yes";
 
     let publisher = app.publisher.clone();
-    let done = run_to_completion(async move {
-        let impact = publisher.publish_note(new.clone(), true).await?;
-        let is_personal =
-            !impact.more.warnings.is_empty() || !PersonalData::in_note(&new).is_empty();
-        if (is_known(&impact) && !is_meant) || (is_personal && !was_warned) {
-            return Ok::<_, ApiError>((impact, false));
+    let attempt = run_to_completion(async move {
+        let is_dry_run = true;
+        let impact = publisher.publish_note(note.clone(), is_dry_run).await?;
+        let has_personal_data =
+            !impact.more.warnings.is_empty() || !PersonalData::in_note(&note).is_empty();
+        let may_be_duplicate = has_similar_entries(&impact) && !accepts_similar;
+        if may_be_duplicate || (has_personal_data && !was_warned) {
+            return Ok::<_, ApiError>(Attempt::NeedsConfirmation(impact));
         }
-        Ok((publisher.publish_note(new, false).await?, true))
+
+        let is_dry_run = false;
+        Ok(Attempt::Published(publisher.publish_note(note, is_dry_run).await?))
     });
 
-    let (known, rejection) = match done.await {
-        Ok((report, true)) => {
+    let (dry_run, rejection) = match attempt.await {
+        Ok(Attempt::Published(report)) => {
             // An answer is shown below its question.
-            let shown: EntityId = fields.one("answers").parse().unwrap_or(report.id);
-            return redirect(language, &format!("/note/{shown}"), [], "");
+            let page_id: EntityId = fields.value("answers").parse().unwrap_or(report.id);
+            return redirect(language, &format!("/note/{page_id}"), []);
         }
-        Ok((report, false)) => (Some(report), None),
+        Ok(Attempt::NeedsConfirmation(impact)) => (Some(impact), None),
         Err(error) if error.status().is_client_error() => (None, Some(error)),
         Err(error) => return Err(error.into()),
     };
 
-    let shown = signed.show(app, move |index, ui| {
-        note_form(index, ui, &fields, known.as_ref(), rejection.as_ref())
+    let rendering = signed.show(app, move |index, ui| {
+        note_form(index, ui, &fields, dry_run.as_ref(), rejection.as_ref())
     });
-    Ok(shown.await)
+    Ok(rendering.await)
 }
 
-fn is_known(report: &NoteReport) -> bool {
+fn has_similar_entries(report: &NoteReport) -> bool {
     !report.similar.is_empty() || !report.datasets.is_empty()
 }
 
 fn new_note(fields: &Fields, language: Language) -> NewNote {
     let in_language = |name| {
-        vec![Text { text: fields.one(name).to_owned(), language: Some(language.tag().to_owned()) }]
+        vec![Text {
+            text: fields.value(name).to_owned(),
+            language: Some(language.tag().to_owned()),
+        }]
     };
-    let non_empty = |name| Some(fields.one(name).to_owned()).filter(|text| !text.trim().is_empty());
+    let non_empty =
+        |name| Some(fields.value(name).to_owned()).filter(|text| !text.trim().is_empty());
 
     let answers = non_empty("answers");
     let kind = match &answers {
@@ -124,7 +139,7 @@ fn new_note(fields: &Fields, language: Language) -> NewNote {
 }
 
 fn kind_of(fields: &Fields) -> NoteKind {
-    KINDS.into_iter().find(|kind| kind.name() == fields.one("kind")).unwrap_or(NoteKind::Lesson)
+    KINDS.into_iter().find(|kind| kind.name() == fields.value("kind")).unwrap_or(NoteKind::Lesson)
 }
 
 /// Shows the form for a note, with its values, any similar notes and any error.
@@ -132,20 +147,20 @@ fn note_form(
     index: &Index,
     ui: &AdminUi<'_>,
     fields: &Fields,
-    known: Option<&NoteOutcome>,
+    dry_run: Option<&NoteOutcome>,
     error: Option<&ApiError>,
 ) -> Result<Html, ApiError> {
     let text = |words| ui.text(words);
 
-    let answers = fields.one("answers");
+    let answers = fields.value("answers");
     let answered = match answers {
         "" => None,
         name => Some(index.subject_of(&index.subject_named(name)?)?),
     };
     let answered_name = answered.as_ref().and_then(|subject| subject.id.as_ref()?.parse().ok());
-    let asked = answered_name.and_then(|name| index.note(&name).ok());
+    let answered_note = answered_name.and_then(|name| index.note(&name).ok());
     let question =
-        asked.as_ref().and_then(|view| ui.language().choose_text(&view.summary.note.text));
+        answered_note.as_ref().and_then(|view| ui.language().choose_text(&view.summary.note.text));
 
     let form = Form { language: ui.language(), faults: &[], kept: &[] };
     let main = html! {
@@ -155,15 +170,15 @@ fn note_form(
         p { (text(msg::IS_PUBLIC)) }
         (refusal(ui, error))
         (ui.form("/share/note", &[], &html! {
-            @if let Some(known) = known {
+            @if let Some(dry_run) = dry_run {
                 input type="hidden" name="anyway" value="yes";
                 @let signs = PersonalData::in_note(&new_note(fields, ui.language()));
-                @if known.more.warnings.is_empty() { (publishing::personal_data(ui, &signs)) }
+                @if dry_run.more.warnings.is_empty() { (publishing::personal_data(ui, &signs)) }
                 @else { (findings::identity_number(ui.language())) }
-                @if !known.more.warnings.is_empty() || !signs.is_empty() {
+                @if !dry_run.more.warnings.is_empty() || !signs.is_empty() {
                     (ui.checkbox("warned", "warned", msg::MAY_BE_PUBLIC, false))
                 }
-                @if is_known(known) { (similar_entries(ui, known)) }
+                @if has_similar_entries(dry_run) { (similar_entries(ui, dry_run)) }
             }
             @if answered.is_some() {
                 input type="hidden" name="answers" value=(answers);
@@ -173,12 +188,12 @@ fn note_form(
             }
             p {
                 button.button type="submit" {
-                    (text(if known.is_some() { msg::ANYWAY } else { msg::PUBLISH }))
+                    (text(if dry_run.is_some() { msg::ANYWAY } else { msg::PUBLISH }))
                 }
             }
         }))
     };
-    Ok(ui.around(text(msg::NAME), PATH, &main))
+    Ok(ui.in_layout(text(msg::NAME), PATH, &main))
 }
 
 fn refusal(ui: &AdminUi<'_>, why: Option<&ApiError>) -> Html {
@@ -193,13 +208,13 @@ fn refusal(ui: &AdminUi<'_>, why: Option<&ApiError>) -> Html {
 }
 
 fn state_of(fields: &Fields) -> Option<RequestState> {
-    RequestState::ALL.into_iter().find(|state| state.name() == fields.one("state"))
+    RequestState::ALL.into_iter().find(|state| state.name() == fields.value("state"))
 }
 
 fn state_field(form: &Form<'_>, chosen: Option<RequestState>) -> Html {
     let mut states = vec![("", form.text(msg::NO_STATE))];
     states.extend(RequestState::ALL.map(|state| (state.name(), form.text(words::state(state)))));
-    form.select(Line::new("state", msg::STATE, chosen.map_or("", RequestState::name)), &states)
+    form.select(Input::new("state", msg::STATE, chosen.map_or("", RequestState::name)), &states)
 }
 
 /// Explains why a note was refused.
@@ -217,38 +232,38 @@ fn explanation(error: &ApiError) -> Words {
 }
 
 fn note_fields(ui: &AdminUi<'_>, form: &Form<'_>, fields: &Fields) -> Html {
-    let line = |name, label| Line::new(name, label, fields.one(name));
+    let line = |name, label| Input::new(name, label, fields.value(name));
     let kinds = KINDS.map(|kind| (kind.name(), ui.text(note_words(kind))));
     html! {
-        (form.select(Line::new("kind", msg::KIND, kind_of(fields).name()), &kinds))
-        (form.line(line("title", msg::TITLE).required()))
-        (form.area(line("text", msg::TEXT).hint(msg::TEXT_HINT), 8))
-        (form.line(line("about", msg::ABOUT).hint(msg::ABOUT_HINT)))
-        (form.line(line("creator", msg::CREATOR).hint(msg::CREATOR_HINT)))
-        (form.line(line("page", msg::PAGE).kind("url")))
-        (form.line(line("cost", msg::COST).hint(msg::COST_HINT)))
+        (form.select(Input::new("kind", msg::KIND, kind_of(fields).name()), &kinds))
+        (form.input(line("title", msg::TITLE).required()))
+        (form.textarea(line("text", msg::TEXT).hint(msg::TEXT_HINT), 8))
+        (form.input(line("about", msg::ABOUT).hint(msg::ABOUT_HINT)))
+        (form.input(line("creator", msg::CREATOR).hint(msg::CREATOR_HINT)))
+        (form.input(line("page", msg::PAGE).kind("url")))
+        (form.input(line("cost", msg::COST).hint(msg::COST_HINT)))
     }
 }
 
 fn answer_fields(form: &Form<'_>, fields: &Fields) -> Html {
-    let line = |name, label| Line::new(name, label, fields.one(name));
+    let line = |name, label| Input::new(name, label, fields.value(name));
 
     html! {
-        (form.area(line("text", msg::TEXT).required(), 8))
+        (form.textarea(line("text", msg::TEXT).required(), 8))
         (state_field(form, state_of(fields)))
-        (form.line(line("dataset", msg::DATASET).hint(msg::DATASET_HINT)))
+        (form.input(line("dataset", msg::DATASET).hint(msg::DATASET_HINT)))
     }
 }
 
 /// Lists the similar notes and datasets that already exist.
-fn similar_entries(ui: &AdminUi<'_>, known: &NoteReport) -> Html {
-    let notes = NoteList { total: None, notes: known.similar.clone(), next: None };
+fn similar_entries(ui: &AdminUi<'_>, dry_run: &NoteReport) -> Html {
+    let notes = NoteList { total: None, notes: dry_run.similar.clone(), next: None };
     html! {
         section.warning {
             h2 { (ui.text(msg::SIMILAR)) }
             p { (ui.text(msg::SIMILAR_TEXT)) }
             ul.plain {
-                @for dataset in &known.datasets {
+                @for dataset in &dry_run.datasets {
                     @let title = Text::in_languages(&dataset.title, &["sv", "en"]).unwrap_or(&dataset.iri);
                     li { a href=(ui.path(&format!("/dataset/{}", dataset.id))) { (title) } " – " (dataset.publisher_name()) }
                 }

@@ -14,7 +14,7 @@ use maud::{Html, html};
 
 use super::AdminUi;
 use super::auth::{SignedIn, Submitted};
-use super::field::{Fields, Line};
+use super::field::{Fields, Input};
 use super::layout::redirect;
 use crate::page::{PageResult, with_status};
 
@@ -47,34 +47,39 @@ pub(super) fn routes() -> Router<App> {
 
 async fn form(app: App, signed: SignedIn) -> Response {
     let is_posted = signed.param("done") == "posted";
-    let show = move |index: &Index, ui: &AdminUi<'_>| {
+    let render = move |index: &Index, ui: &AdminUi<'_>| {
         let result = html! { @if is_posted { (ui.success(IS_POSTED)) } };
         page(index, ui, &NewNotice::default(), &result)
     };
-    signed.show(app, show).await
+    signed.show(app, render).await
 }
 
-fn page(index: &Index, ui: &AdminUi<'_>, new: &NewNotice, result: &Html) -> Result<Html, ApiError> {
-    let own = index.own().to_string();
+fn page(
+    index: &Index,
+    ui: &AdminUi<'_>,
+    entered: &NewNotice,
+    result: &Html,
+) -> Result<Html, ApiError> {
+    let own_agency = index.own().to_string();
     let fields = Fields { language: ui.language(), faults: &[], kept: &[] };
     let main = html! {
         h1 { (ui.text(NAME)) }
         (result)
         p { (ui.text(LEAD)) }
         ul.own {
-            @for notice in index.notices()?.iter().filter(|notice| notice.agency == own) {
+            @for notice in index.notices()?.iter().filter(|notice| notice.agency == own_agency) {
                 li { (own_notice(ui, notice)) }
             }
         }
         h2 { (ui.text(NEW)) }
         (ui.form(PATH, &[], &html! {
-            (fields.line(Line::new("title", TITLE, &new.title).hint(TITLE_HINT).required()))
-            (fields.line(Line::new("day", DAY, &new.day).kind("date").required()))
-            (fields.area(Line::new("text", TEXT, &new.text), 3))
+            (fields.input(Input::new("title", TITLE, &entered.title).hint(TITLE_HINT).required()))
+            (fields.input(Input::new("day", DAY, &entered.day).kind("date").required()))
+            (fields.textarea(Input::new("text", TEXT, &entered.text), 3))
             p.buttons { button.button type="submit" { (ui.text(POST)) } }
         }))
     };
-    Ok(ui.around(ui.text(NAME), PATH, &main))
+    Ok(ui.in_layout(ui.text(NAME), PATH, &main))
 }
 
 fn own_notice(ui: &AdminUi<'_>, notice: &NoticeSummary) -> Html {
@@ -86,27 +91,27 @@ fn own_notice(ui: &AdminUi<'_>, notice: &NoticeSummary) -> Html {
 }
 
 async fn submit(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let mut new = NewNotice::default();
-    fields.one("title").clone_into(&mut new.title);
-    fields.one("day").clone_into(&mut new.day);
-    fields.one("text").clone_into(&mut new.text);
+    let mut entered = NewNotice::default();
+    fields.value("title").clone_into(&mut entered.title);
+    fields.value("day").clone_into(&mut entered.day);
+    fields.value("text").clone_into(&mut entered.text);
 
     let language = signed.language();
-    let (message, hint) = match app.publisher.post_notice(new.clone(), language).await {
-        Ok(_) => return redirect(language, PATH, [("done", "posted")], ""),
+    let (message, hint) = match app.publisher.post_notice(entered.clone(), language).await {
+        Ok(_) => return redirect(language, PATH, [("done", "posted")]),
         Err(PublishError::Dataset { message, hint }) => (message, hint),
         Err(error) => return Err(error.into()),
     };
-    let shown = signed.show(app, move |index, ui| {
+    let rendering = signed.show(app, move |index, ui| {
         let error = html! {
             p.error role="alert" { "⚠ " (ui.text(NOT_POSTED)) ": " (message) "; " (hint) "." }
         };
-        page(index, ui, &new, &error)
+        page(index, ui, &entered, &error)
     });
-    Ok(with_status(shown.await, StatusCode::UNPROCESSABLE_ENTITY))
+    Ok(with_status(rendering.await, StatusCode::UNPROCESSABLE_ENTITY))
 }
 
 async fn withdraw(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    app.withdraw_notice(fields.one("notice")).await?;
-    redirect(signed.language(), PATH, [], "")
+    app.withdraw_notice(fields.value("notice")).await?;
+    redirect(signed.language(), PATH, [])
 }

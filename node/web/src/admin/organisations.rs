@@ -15,7 +15,7 @@ use dela_protocol::api::{
 use maud::{Html, html};
 
 use super::auth::{Fields, SignedIn, Submitted};
-use super::field::{Fields as Form, Line};
+use super::field::{Fields as Form, Input};
 use super::findings::technical;
 use super::joining::membership::Membership;
 use super::layout::redirect;
@@ -25,7 +25,7 @@ use crate::i18n::{admin, general, joining, listings as msg};
 use crate::page::{PageResult, with_status};
 use crate::public::dataset::size;
 use crate::public::organisations as public;
-use crate::public::table::cut;
+use crate::public::table::truncate;
 
 pub(super) const PATH: &str = "/share/organisations";
 const ALIAS_PATH: &str = "/share/organisations/alias";
@@ -62,20 +62,20 @@ async fn show(app: App, signed: SignedIn) -> PageResult {
 
 async fn respond(app: App, signed: SignedIn, outcome: Outcome) -> axum::response::Response {
     let publisher = app.publisher.clone();
-    let make = move |index: &Index, ui: &AdminUi<'_>| {
+    let render = move |index: &Index, ui: &AdminUi<'_>| {
         page(index, ui, &publisher.attachment_candidates()?.candidates, &outcome)
     };
-    signed.show(app, make).await
+    signed.show(app, render).await
 }
 
 /// Returns to the page after a change, or shows it with the reason why the change was refused.
-async fn finish(
+async fn redirect_or_show_error(
     app: App,
     Submitted { signed, fields }: Submitted,
     result: ApiResult<&str>,
 ) -> PageResult {
     match result {
-        Ok(done) => redirect(signed.language(), PATH, [("done", done)], ""),
+        Ok(done) => redirect(signed.language(), PATH, [("done", done)]),
         Err(error) if error.status().is_client_error() => {
             signed.about.changed_nothing();
             let outcome = Outcome { error: Some(error), typed: fields, ..Outcome::default() };
@@ -87,60 +87,63 @@ async fn finish(
 
 async fn set_alias(app: App, submitted: Submitted) -> PageResult {
     let mut alias = OrganisationAlias::default();
-    submitted.fields.one("name").clone_into(&mut alias.name);
+    submitted.fields.value("name").clone_into(&mut alias.name);
     alias.same_as = submitted.fields.sent("same_as").map(str::to_owned);
     let publisher = app.publisher.clone();
     let result = run_to_completion(async move { publisher.set_alias(alias).await }).await;
-    finish(app, submitted, result.map(|()| "saved")).await
+    redirect_or_show_error(app, submitted, result.map(|()| "saved")).await
 }
 
 async fn confirm(app: App, submitted: Submitted) -> PageResult {
     let mut answer = MemberConfirmation::default();
-    submitted.fields.one("member").clone_into(&mut answer.member);
-    answer.organisation = Some(submitted.fields.one("listed").to_owned());
-    answer.deny = submitted.fields.one("answer") != "same";
+    submitted.fields.value("member").clone_into(&mut answer.member);
+    answer.organisation = Some(submitted.fields.value("listed").to_owned());
+    answer.deny = submitted.fields.value("answer") != "same";
 
     let publisher = app.publisher.clone();
     let result = run_to_completion(async move { publisher.confirm_member(answer).await }).await;
-    let done =
-        result.map(|report| match (report.waiting + report.without_rows, report.unmatched) {
-            (0, 0) => "saved",
-            (_, 0) => "without-rows",
-            (0, _) => "unmatched",
-            _ => "without-rows unmatched",
-        });
-    finish(app, submitted, done).await
+    let done = result.map(|report| {
+        let has_without_rows = report.waiting + report.without_rows > 0;
+        let has_unmatched = report.unmatched > 0;
+        match (has_without_rows, has_unmatched) {
+            (false, false) => "saved",
+            (true, false) => "without-rows",
+            (false, true) => "unmatched",
+            (true, true) => "without-rows unmatched",
+        }
+    });
+    redirect_or_show_error(app, submitted, done).await
 }
 
 async fn exclude(app: App, submitted: Submitted) -> PageResult {
     let scheduler = app.scheduler()?.clone();
-    let name = submitted.fields.one("organisation").to_owned();
+    let name = submitted.fields.value("organisation").to_owned();
     let result = run_to_completion(async move { scheduler.exclude::<ApiError>(&name).await }).await;
-    finish(app, submitted, result.map(|_| "saved")).await
+    redirect_or_show_error(app, submitted, result.map(|_| "saved")).await
 }
 
 async fn take_over(app: App, submitted: Submitted) -> PageResult {
-    let address = submitted.fields.one("address").trim();
+    let address = submitted.fields.value("address").trim();
     let address = (!address.is_empty()).then(|| address.to_owned());
     let node = app.clone();
     let result = run_to_completion(Box::pin(async move { node.take_over(address).await })).await;
     let done =
         result.map(|report| if report.unmatched > 0 { "taken-over-partly" } else { "taken-over" });
-    finish(app, submitted, done).await
+    redirect_or_show_error(app, submitted, done).await
 }
 
 async fn attach(app: App, submitted: Submitted) -> PageResult {
-    let specification = app.specification(submitted.fields.one("specification")).await?;
-    let mut new = NewAttachment::default();
-    submitted.fields.one("dataset").clone_into(&mut new.dataset);
+    let specification = app.specification(submitted.fields.value("specification")).await?;
+    let mut attachment = NewAttachment::default();
+    submitted.fields.value("dataset").clone_into(&mut attachment.dataset);
     let publisher = app.publisher.clone();
-    let attach = async move { publisher.attach(new, specification).await };
+    let attach = async move { publisher.attach(attachment, specification).await };
     match run_to_completion(Box::pin(attach)).await {
         Ok(report) if !report.missing_columns.is_empty() => {
             let pairs = [("dataset", &*report.dataset), ("done", "missing-columns")];
-            redirect(submitted.signed.language(), files::PATH, pairs, "")
+            redirect(submitted.signed.language(), files::PATH, pairs)
         }
-        result => finish(app, submitted, result.map(|_| "saved")).await,
+        result => redirect_or_show_error(app, submitted, result.map(|_| "saved")).await,
     }
 }
 
@@ -179,20 +182,20 @@ fn page(
                 h2 { (ui.text(msg::YOURS_ARE_LISTED)) }
                 p { (ui.text(msg::TAKE_OVER_TEXT)) }
                 (ui.form(TAKE_OVER_PATH, &[], &html! {
-                    (form.line(Line::new("address", msg::CATALOGUE_URL, typed.one("address")).hint(msg::CATALOGUE_URL_HINT)))
+                    (form.input(Input::new("address", msg::CATALOGUE_URL, typed.value("address")).hint(msg::CATALOGUE_URL_HINT)))
                     p { (ui.button(msg::TAKE_OVER, &"")) }
                 }))
             }
         }
         (claims(ui, &list.claims))
-        @if files.links > 0 { (progress(ui, &files)) }
+        @if files.links > 0 { (file_progress(ui, &files)) }
         (suggestions(ui, candidates))
         section {
             h2 { (ui.text(msg::MERGE)) }
             (aliases(ui, &list.aliases))
             (ui.form(ALIAS_PATH, &[], &html! {
-                (form.line(Line::new("name", msg::OTHER_NAME, typed.one("name")).required()))
-                (form.line(Line::new("same_as", msg::MAIN_NAME, typed.one("same_as")).required()))
+                (form.input(Input::new("name", msg::OTHER_NAME, typed.value("name")).required()))
+                (form.input(Input::new("same_as", msg::MAIN_NAME, typed.value("same_as")).required()))
                 p { (ui.button(msg::DO_MERGE, &"")) }
             }))
         }
@@ -200,13 +203,13 @@ fn page(
             section {
                 h2 { (ui.text(msg::EXCLUDE)) }
                 (ui.form(EXCLUDE_PATH, &[], &html! {
-                    (form.line(Line::new("organisation", msg::ORGANISATION, typed.one("organisation")).hint(msg::EXCLUDE_HINT).required()))
+                    (form.input(Input::new("organisation", msg::ORGANISATION, typed.value("organisation")).hint(msg::EXCLUDE_HINT).required()))
                     p { (ui.button(msg::DO_EXCLUDE, &"")) }
                 }))
             }
         }
     };
-    Ok(ui.around(ui.text(msg::NAME), PATH, &main))
+    Ok(ui.in_layout(ui.text(msg::NAME), PATH, &main))
 }
 
 /// Asks whether each of these members is the same as an organisation that the agency lists.
@@ -219,8 +222,8 @@ fn claims(ui: &AdminUi<'_>, claims: &[MemberClaim]) -> Html {
                 ul.own { @for claim in claims.iter().take(SHOWN_MAX) { li {
                     div {
                         (ui.text(msg::MEMBER)) " "
-                        a href=(ui.path(&format!("/agency/{}", claim.member))) { (cut(&claim.member_name)) }
-                        " " (ui.text(msg::PUBLISHES)) " " strong { (cut(&claim.organisation)) }
+                        a href=(ui.path(&format!("/agency/{}", claim.member))) { (truncate(&claim.member_name)) }
+                        " " (ui.text(msg::PUBLISHES)) " " strong { (truncate(&claim.organisation)) }
                         div.quiet {
                             (ui.text(general::DATASETS)) ": " (ui.language().number(claim.datasets)) ". "
                             @if !claim.is_likely { (ui.text(msg::UNLIKELY)) }
@@ -239,7 +242,7 @@ fn claims(ui: &AdminUi<'_>, claims: &[MemberClaim]) -> Html {
     }
 }
 
-fn progress(ui: &AdminUi<'_>, files: &ListedFiles) -> Html {
+fn file_progress(ui: &AdminUi<'_>, files: &ListedFiles) -> Html {
     let bytes = |bytes: u64| size(ui.language(), &bytes.to_string()).unwrap_or_else(|| "0".into());
     let counts = [
         (msg::COPIED, files.copied),
@@ -275,21 +278,21 @@ fn suggestions(ui: &AdminUi<'_>, candidates: &[AttachmentCandidate]) -> Html {
             section #candidates {
                 h2 { (ui.text(msg::CANDIDATES)) }
                 p { (ui.text(msg::CANDIDATES_TEXT)) }
-                ul.own { @for one in candidates.iter().take(SHOWN_MAX) { li {
-                    @let subject = format!("{}, {}", cut(&one.title), cut(&one.publisher));
+                ul.own { @for candidate in candidates.iter().take(SHOWN_MAX) { li {
+                    @let subject = format!("{}, {}", truncate(&candidate.title), truncate(&candidate.publisher));
                     div {
-                        a href=(ui.path(&format!("/dataset/{}", one.dataset))) { (subject) }
+                        a href=(ui.path(&format!("/dataset/{}", candidate.dataset))) { (subject) }
                         div.quiet {
-                            (cut(&one.specification_title)) ": " (one.matched) " " (ui.text(general::OF)) " "
-                            (one.columns) " " (ui.text(msg::COLUMNS))
+                            (truncate(&candidate.specification_title)) ": " (candidate.matched) " " (ui.text(general::OF)) " "
+                            (candidate.columns) " " (ui.text(msg::COLUMNS))
                         }
                     }
                     (ui.form(
                         ATTACH_PATH,
-                        &[("dataset", &one.dataset), ("specification", &one.specification)],
+                        &[("dataset", &candidate.dataset), ("specification", &candidate.specification)],
                         &ui.button(msg::ATTACH, &subject),
                     ))
-                    (ui.link_button(&ui.path_with(files::PATH, [("dataset", one.dataset.as_str())]), msg::MAP, &subject))
+                    (ui.link_button(&ui.path_with(files::PATH, [("dataset", candidate.dataset.as_str())]), msg::MAP, &subject))
                 } } }
             }
         }
@@ -316,6 +319,7 @@ pub(super) fn dataset_page(
 ) -> ApiResult<Html> {
     let (title, lang) = ui.frame.title(&view.summary.title);
     let id = view.summary.id.to_string();
+    let is_kept_by_source = true;
     let main = html! {
         h1 lang=[lang] { (title) }
         @match done {
@@ -326,7 +330,7 @@ pub(super) fn dataset_page(
         }
         p { (ui.text(msg::BELONGS_TO)) " " strong { (view.summary.publisher_name()) } ". " (ui.text(msg::ONLY_LISTED)) }
         p.actions { a.button.second href=(ui.path(&format!("/dataset/{id}"))) { (ui.text(admin::VIEW)) } }
-        (Membership::load(index, view, true)?.section(ui))
+        (Membership::load(index, view, is_kept_by_source)?.section(ui))
         (super::dataset_page::list(ui, view, &[]))
         details {
             summary { (ui.text(msg::EXCLUDE_DATASET)) }
@@ -334,5 +338,5 @@ pub(super) fn dataset_page(
             (ui.form(EXCLUDE_PATH, &[("organisation", &id)], &html! { p { (ui.button(msg::DO_EXCLUDE, &title)) } }))
         }
     };
-    Ok(ui.around(title, PATH, &main))
+    Ok(ui.in_layout(title, PATH, &main))
 }

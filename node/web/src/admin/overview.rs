@@ -12,7 +12,7 @@ use dela_protocol::note::NoteKind;
 use maud::{Html, html};
 
 use super::auth::SignedIn;
-use super::files::Chosen;
+use super::files::UploadTarget;
 use super::{AdminUi, govern, health, notes, places, setup, sign_in, suggestions, tokens};
 use super::{entrance, unpublished};
 use crate::components::text::shorten_trimmed;
@@ -40,92 +40,97 @@ const DECIDE: Words = words("Ta ställning", "Decide");
 pub(super) async fn page(
     app: App,
     signed: PageResult<SignedIn>,
-    place: sign_in::ClientInfo,
+    client: sign_in::ClientInfo,
     request: PageRequest,
 ) -> Response {
-    let Ok(signed) = signed else { return sign_in::page(app, request, place, None).await };
+    let Ok(signed) = signed else { return sign_in::page(app, request, client, None).await };
     let done = signed.param("done");
-    let open = unpublished::open_in(&app, &signed);
+    let open_uploads = unpublished::open_uploads(&app, &signed);
     signed
         .show(app.clone(), move |_, ui| {
-            Ok(overview(&app, ui, unpublished::rows(&app, ui, &open)?, &done))
+            Ok(overview(&app, ui, unpublished::rows(&app, ui, &open_uploads)?, &done))
         })
         .await
 }
 
 fn overview(app: &App, ui: &AdminUi<'_>, uploads: Vec<Html>, done: &str) -> Html {
-    let council = if ui.may_open(govern::PATH) { app.council.as_ref() } else { None };
+    let may_govern = ui.may_open(govern::PATH);
+    let council = if may_govern { app.council.as_ref() } else { None };
     let council = council.map(|council| (council, council.report()));
 
     let details = if ui.may_open(setup::PATH) { app.own_details.as_ref() } else { None };
     let has_sources = app.reporter().sources_status().total > 0;
     let steps = details.and_then(|details| details.first_steps(has_sources));
-    let file = entrance::form(ui.frame, ui.csrf_token, Chosen::Draft(""), done == "none");
+    let file_form =
+        entrance::form(ui.frame, ui.csrf_token, UploadTarget::Draft(""), done == "none");
 
     let problems = app.reporter().problems(ui.language()).ok().map(|report| report.list);
     let known_problems = problems.as_deref().unwrap_or_default();
-    let mut waiting = council
+    let mut tasks = council
         .as_ref()
-        .map_or_default(|(council, report)| decisions(ui, report, council.awaiting_own()));
-    waiting.extend(uploads);
+        .map_or_default(|(council, report)| decision_rows(ui, report, council.awaiting_own()));
+    tasks.extend(uploads);
 
-    let questions = questions(app, ui);
+    let questions = question_rows(app, ui);
     let questions_shown = questions.len();
-    waiting.extend(questions);
+    tasks.extend(questions);
     let suggested = suggestions::for_overview(app, ui, known_problems);
-    waiting.extend(suggestions::messages(ui, &suggested));
+    tasks.extend(suggestions::messages(ui, &suggested));
     let unanswered = app.reporter().unanswered_since(ui.holder.role).len();
-    let rows = waiting.len() + known_problems.len().min(health::problems::ON_OVERVIEW_MAX);
+    let rows_used = tasks.len() + known_problems.len().min(health::problems::ON_OVERVIEW_MAX);
 
     // Until there is data, the first steps come first and have the file chooser.
-    let is_new = steps.is_some_and(|steps| !steps.has_data);
+    let is_new_site = steps.is_some_and(|steps| !steps.has_data);
     let guide = if let (Some(details), Some(steps)) = (details, steps) {
-        first_steps::guide(ui, details, steps, &file)
+        first_steps::guide(ui, details, steps, &file_form)
     } else {
         html! {}
     };
 
+    let is_all_done = rows_used + unanswered == 0 && problems.is_some() && !is_new_site;
+    let room_for_suggestions = ROWS_MAX.saturating_sub(rows_used);
     let main = html! {
         h1 { (ui.text(places::TO_DO)) }
         (tokens::reminder(ui))
         @if done == setup::DONE { (ui.success(steps::SAVED)) }
         @if let Some((council, report)) = &council { (govern::join::progress(ui, council, report)) }
-        div.desk.new[is_new] {
-            @if is_new { (guide) }
+        div.desk.new[is_new_site] {
+            @if is_new_site { (guide) }
             div.to-do {
-                @if rows + unanswered == 0 && problems.is_some() && !is_new { (ui.success(NOTHING)) }
+                @if is_all_done { (ui.success(NOTHING)) }
                 (health::problems::first(ui, problems.as_deref()))
-                @if !waiting.is_empty() { ul.own #waiting { @for row in &waiting { (row) } } }
+                @if !tasks.is_empty() { ul.own #waiting { @for row in &tasks { (row) } } }
                 @if unanswered > questions_shown {
                     p { a href=(ui.path(notes::PATH)) { (ui.text(moderation::ASKED)) ": " (unanswered) } }
                 }
-                (suggestions::first(ui, &suggested, known_problems, ROWS_MAX.saturating_sub(rows), is_new))
+                (suggestions::first(ui, &suggested, known_problems, room_for_suggestions, is_new_site))
                 @if let Some((_, report)) = &council { (membership(ui, report)) }
             }
-            @if !is_new { div {
+            @if !is_new_site { div {
                 @if ui.may_open("/share/dataset") {
-                    section.first { h2 { (ui.text(files::I_HAVE_A_FILE)) } (file) }
+                    section.first { h2 { (ui.text(files::I_HAVE_A_FILE)) } (file_form) }
                 }
                 (guide)
             } }
         }
     };
-    ui.around(ui.text(places::TO_DO), "/share", &main)
+    ui.in_layout(ui.text(places::TO_DO), "/share", &main)
 }
 
 /// Returns the first messages from the public, and then the newest published question to the
 /// agency. Published requests are among the suggestions, where the members take turns.
-fn questions(app: &App, ui: &AdminUi<'_>) -> Vec<Html> {
+fn question_rows(app: &App, ui: &AdminUi<'_>) -> Vec<Html> {
     let messages = app.reporter().submissions_for(ui.holder.role);
     let messages = messages.iter().map(|message| {
         (QUESTION, &*message.letter.title, ui.path_with(notes::PATH, [("id", &*message.id)]))
     });
 
     // While the index is unavailable, that is among the problems.
-    let wanted =
+    let newest_question =
         NotesRequest::newest(&[NoteKind::Question], 1).about([profile_iri(&app.index.own())]);
-    let unanswered = app.index.notes(&wanted.unanswered()).map_or_default(|list| list.notes);
-    let asked = unanswered.iter().map(|question| {
+    let unanswered =
+        app.index.notes(&newest_question.unanswered()).map_or_default(|list| list.notes);
+    let public_questions = unanswered.iter().map(|question| {
         let (title, _) = ui.frame.title(&question.note.title);
         let href = ui.path_with("/share/note", [("answers", &*question.id.to_string())]);
         (PUBLIC_QUESTION, title, href)
@@ -138,11 +143,11 @@ fn questions(app: &App, ui: &AdminUi<'_>) -> Vec<Html> {
             @if ui.may_open("/share/note") { (ui.link_button(&href, moderation::ANSWER, &title)) }
         } }
     };
-    messages.chain(asked).take(QUESTIONS_MAX).map(row).collect()
+    messages.chain(public_questions).take(QUESTIONS_MAX).map(row).collect()
 }
 
 /// Returns the rows for applications, and for the motions that await the agency's vote.
-fn decisions(ui: &AdminUi<'_>, report: &CouncilReport, motions: usize) -> Vec<Html> {
+fn decision_rows(ui: &AdminUi<'_>, report: &CouncilReport, motions: usize) -> Vec<Html> {
     let kinds = [
         (
             "applications-waiting",

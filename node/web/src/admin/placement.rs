@@ -34,10 +34,10 @@ impl Placement {
 
     /// Returns the answer in a form, or `Undecided` if the publisher wants to answer again.
     pub(super) fn from_answer(fields: &Fields) -> Option<Self> {
-        if fields.one("do") == "ask-again" {
+        if fields.value("do") == "ask-again" {
             return Some(Self::Undecided);
         }
-        let answer = fields.one("placement");
+        let answer = fields.value("placement");
         Some(match answer.split_once(':').unwrap_or((answer, "")) {
             ("replaces", name) => Self::Replaces(name.to_owned()),
             ("adds", _) => Self::Adds(None),
@@ -68,14 +68,19 @@ pub(super) fn question(
     file: &WaitingFile,
     is_unanswered: bool,
 ) -> Html {
+    if file.upload().is_none() || others.is_empty() {
+        return html! {};
+    }
+
     let (answer, can_change) = match &file.placement {
-        _ if file.upload().is_none() || others.is_empty() => return html! {},
-        Placement::Undecided => (choices(ui, &file.listed(), others, is_unanswered), false),
+        Placement::Undecided => {
+            (placement_choices(ui, &file.listed(), others, is_unanswered), false)
+        }
         Placement::Adds(membership) => {
-            let is_uncompared = Appearance::of(&file.listed())
+            let has_nothing_like_it = Appearance::of(&file.listed())
                 .is_some_and(|upload| like_files(&upload, others).is_empty());
             let text = html! {
-                p { strong { (ui.text(msg::ADDS)) } @if is_uncompared { " " (ui.text(msg::NOTHING_LIKE_IT)) } }
+                p { strong { (ui.text(msg::ADDS)) } @if has_nothing_like_it { " " (ui.text(msg::NOTHING_LIKE_IT)) } }
                 @match membership {
                     Some(Membership::PartOf(other)) => p { (ui.text(msg::JOINS).replace("{}", other)) },
                     Some(_) => p { (ui.text(msg::STAYS_APART)) },
@@ -88,7 +93,9 @@ pub(super) fn question(
             let text = html! {
                 p { strong { (ui.text(msg::REPLACES)) " " (name) "." } " " (ui.text(msg::REPLACES_HINT)) }
             };
-            (text, name != file.name() || file.job().is_none())
+            // A job's file always replaces the one with its name.
+            let is_fixed_by_job = name == file.name() && file.job().is_some();
+            (text, !is_fixed_by_job)
         }
     };
 
@@ -99,19 +106,28 @@ pub(super) fn question(
     }
 }
 
-fn choices(ui: &AdminUi<'_>, upload: &DataFile, others: &[DataFile], is_unanswered: bool) -> Html {
+fn placement_choices(
+    ui: &AdminUi<'_>,
+    upload: &DataFile,
+    others: &[DataFile],
+    is_unanswered: bool,
+) -> Html {
     let name = &upload.name;
     let mut names: Vec<&str> = others.iter().map(|other| other.name.as_str()).collect();
     // The file with the most similar name is offered first.
     names.sort_by_key(|other| Reverse((similarity(name, other), *other)));
 
-    let replace = |other: &str| {
+    let replace_option = |other: &str| {
         (format!("replaces:{other}"), format!("{} {other}", ui.text(msg::YES_REPLACES)))
     };
-    let like = Appearance::of(upload).map_or_default(|new| like_files(&new, others));
-    let additions = match like.first() {
-        Some(like) => vec![
-            (format!("joins:{}", like.name), format!("{} {}", ui.text(msg::NO_JOINS), like.name)),
+    let similar =
+        Appearance::of(upload).map_or_default(|appearance| like_files(&appearance, others));
+    let additions = match similar.first() {
+        Some(similar) => vec![
+            (
+                format!("joins:{}", similar.name),
+                format!("{} {}", ui.text(msg::NO_JOINS), similar.name),
+            ),
             ("separate".to_owned(), ui.text(msg::NO_SEPARATE).to_owned()),
         ],
         None => vec![("adds".to_owned(), ui.text(msg::NO_ADDS).to_owned())],
@@ -124,7 +140,7 @@ fn choices(ui: &AdminUi<'_>, upload: &DataFile, others: &[DataFile], is_unanswer
             legend { (ui.text(msg::REPLACES_OR_ADDS)) }
             p.hint #placement-hint { (ui.text(msg::REPLACES_HINT)) }
             @if is_unanswered { p.error #placement-error { "⚠ " (ui.text(msg::ANSWER_NEEDED)) } }
-            @for (number, (value, label)) in names.into_iter().map(replace).chain(additions).enumerate() {
+            @for (number, (value, label)) in names.into_iter().map(replace_option).chain(additions).enumerate() {
                 @let id = format!("placement-{number}");
                 div.choice {
                     input id=(id) type="radio" name="placement" value=(value);

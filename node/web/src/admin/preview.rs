@@ -41,14 +41,14 @@ pub(super) fn page(
                 " " a.button.second href=(address) { (ui.text(msg::CHANGE)) }
             }
         }))
-        div.preview { (seen(ui.language(), &Resource::of(description), !files.is_empty())) }
+        div.preview { (public_view(ui.language(), &Resource::of(description), !files.is_empty())) }
         (findings::dataset(ui.language(), description, &Form { address: &address, read_only, files }))
     };
-    ui.around(ui.text(msg::PREVIEW_TITLE), "/share/datasets", &main)
+    ui.in_layout(ui.text(msg::PREVIEW_TITLE), "/share/datasets", &main)
 }
 
 /// Shows the description as the public will see it.
-fn seen(language: Language, resource: &Resource, has_file: bool) -> Html {
+fn public_view(language: Language, resource: &Resource, has_file: bool) -> Html {
     let is_foreign = |text: &&Text| text.language.as_deref() != Some(language.tag());
     let in_order = |texts: &[Text]| {
         // Texts in the language of the page come first.
@@ -124,10 +124,11 @@ fn facts(language: Language, resource: &Resource) -> Vec<(Words, Vec<String>)> {
         details.map(String::as_str).collect::<Vec<_>>().join(", ")
     });
 
-    let day = |text: &Option<String>| text.clone().into_iter().collect::<Vec<_>>();
+    let optional_day = |text: &Option<String>| text.clone().into_iter().collect::<Vec<_>>();
     let period = |range: &Period| {
-        let end = |text: &Option<String>| text.clone().unwrap_or_else(|| "…".to_owned());
-        format!("{} – {}", end(&range.start), end(&range.end))
+        let day_or_ellipsis =
+            |text: &Option<String>| text.clone().unwrap_or_else(|| "…".to_owned());
+        format!("{} – {}", day_or_ellipsis(&range.start), day_or_ellipsis(&range.end))
     };
 
     vec![
@@ -141,8 +142,8 @@ fn facts(language: Language, resource: &Resource) -> Vec<(Words, Vec<String>)> {
         (general::KEYWORDS, resource.keyword.iter().map(|word| word.text.clone()).collect()),
         (msg::ACCESS_SHORT, labels(&resource.access_rights, vocabulary::access_right)),
         (msg::FREQUENCY_SHORT, labels(&resource.accrual_periodicity, vocabulary::frequency)),
-        (msg::ISSUED, day(&resource.issued)),
-        (msg::MODIFIED, day(&resource.modified)),
+        (msg::ISSUED, optional_day(&resource.issued)),
+        (msg::MODIFIED, optional_day(&resource.modified)),
         (general::PERIOD, resource.temporal.iter().map(period).collect()),
         (general::PLACE, labels(&resource.spatial, vocabulary::place)),
         (

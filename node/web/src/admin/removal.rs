@@ -147,35 +147,45 @@ pub(super) fn offer_after_correction(ui: &AdminUi<'_>, view: &DatasetView) -> Ht
 
 /// The form that withdraws or deletes a file, or one of its editions.
 pub(super) fn of_file(ui: &AdminUi<'_>, view: &DatasetView, file: &DataFile) -> Html {
-    let address = crate::public::dataset::files::address(view, file);
     html! {
-            details {
+        details {
                 summary.bad { (ui.text(TAKE_DOWN)) span.hidden { " " (file.name) } }
                 (ui.form(PATH, &[("dataset", &view.summary.id), ("name", &file.name)], &html! {
-                    @if file.editions.len() > 1 { fieldset.field {
-                        legend { (ui.text(WHAT)) }
-                        @for (age, edition) in file.editions.iter().enumerate() { div.choice {
-                            label.choice {
-                                input type="radio" name="edition" value=(edition.file) required;
-                                span {
-                                    (ui.text(if age == 0 { msg::NEWEST } else { msg::EARLIER })) ", " (moment(edition.issued_at))
-                                    @if let Some(size) = size(ui.language(), &edition.bytes.to_string()) { ", " (size) }
-                                }
-                            }
-                            a href={ (address) "?edition=" (edition.file) } {
-                                (ui.text(general::DOWNLOAD)) span.hidden { " " (edition.file.short()) }
-                            }
-                        } }
-                        div.choice { label.choice { input type="radio" name="edition" value="" required; (ui.text(WHOLE_FILE)) } }
-                    } }
+                @if file.editions.len() > 1 { (edition_choices(ui, view, file)) }
                     p { (ui.text(TRASH_TEXT)) }
                     p { (ui.button(admin::WITHDRAW, &file.name)) }
                     p { strong { (ui.text(PERSONAL_DATA)) } }
                     p { (ui.text(msg::DELETE_TEXT)) " " (ui.text(HAS_PERSONAL_DATA_HINT)) }
                     p { button.button.danger name="personal_data" value="yes" { (ui.text(ERASE)) span.hidden { " " (file.name) } } }
-    }))
+            }))
+        }
+    }
+}
+
+fn edition_choices(ui: &AdminUi<'_>, view: &DatasetView, file: &DataFile) -> Html {
+    let address = crate::public::dataset::files::address(view, file);
+    html! {
+        fieldset.field {
+                legend { (ui.text(WHAT)) }
+            @for (age, edition) in file.editions.iter().enumerate() {
+                div.choice {
+                        label.choice {
+                            input type="radio" name="edition" value=(edition.file) required;
+                        span {
+                                (ui.text(if age == 0 { msg::NEWEST } else { msg::EARLIER })) ", " (moment(edition.issued_at))
+                            @if let Some(size) = size(ui.language(), &edition.bytes.to_string()) { ", " (size) }
+                        }
+                    }
+                        a href={ (address) "?edition=" (edition.file) } {
+                            (ui.text(general::DOWNLOAD)) span.hidden { " " (edition.file.short()) }
+                    }
+                }
+            }
+            div.choice {
+                label.choice { input type="radio" name="edition" value="" required; (ui.text(WHOLE_FILE)) }
             }
         }
+    }
 }
 
 /// The button that deletes one edition.
@@ -224,10 +234,13 @@ pub(super) fn notices(
 pub(super) async fn next_steps(app: App, signed: SignedIn) -> Response {
     let is_pending = signed.param("done") == "removal-pending";
     let since = signed.param("backups").parse().ok().map(Timestamp::from_millis);
-    let data = app.reporter().folder.path().map(ToOwned::to_owned);
+    let data_folder = app.reporter().folder.path().map(ToOwned::to_owned);
     signed
         .show(app, move |_, ui| {
-            let backups = data.zip(since).map(|(data, since)| kept_since(&data, since));
+            let backups = match (data_folder, since) {
+                (Some(data_folder), Some(since)) => Some(kept_since(&data_folder, since)),
+                _ => None,
+            };
             let main = html! {
                 h1 { (ui.text(IS_REMOVED)) }
                 @if is_pending { p.warning role="status" { (ui.text(IS_PENDING)) } }
@@ -244,7 +257,7 @@ pub(super) async fn next_steps(app: App, signed: SignedIn) -> Response {
                 }
                 p { a href={ (ui.path(replicas::PATH)) "#removals" } { (ui.text(FOLLOW_REMOVAL)) } }
             };
-            Ok(ui.around(ui.text(IS_REMOVED), "/share/datasets", &main))
+            Ok(ui.in_layout(ui.text(IS_REMOVED), "/share/datasets", &main))
         })
         .await
 }
@@ -256,31 +269,33 @@ pub(super) async fn remove(app: App, Submitted { signed, fields }: Submitted) ->
     }
 
     let language = signed.language();
-    let dataset = fields.one("dataset");
+    let dataset = fields.value("dataset");
     let id = dataset.parse::<DatasetName>()?;
     let hashes = fields.pairs().filter(|(field, hash)| *field == "edition" && !hash.is_empty());
     let editions: Result<Vec<FileId>, _> = hashes.map(|(_, hash)| hash.parse()).collect();
-    let mut others = editions.map_err(|_| csrf_failure(language))?;
-    let edition = others.pop();
-    let name = fields.one("name");
-    let is_personal_data = fields.one("personal_data") == "yes";
+    let mut other_editions = editions.map_err(|_| csrf_failure(language))?;
+    let edition = other_editions.pop();
+    let name = fields.value("name");
+    let is_personal_data = fields.value("personal_data") == "yes";
 
     // A review of the shared file holds a copy of it.
     app.for_each_workspace(|workspace| {
         workspace.files.retain(|(reviewed, file)| {
-            reviewed != dataset || file.name() != name || file.upload().is_some()
+            let reviews_removed_file =
+                reviewed == dataset && file.name() == name && file.upload().is_none();
+            !reviews_removed_file
         });
     });
     let request = RemovalRequest { dataset: id, name: name.to_owned(), edition, is_personal_data };
 
-    let disposal = if fields.one("erase") == "yes" { Disposal::Erase } else { Disposal::Trash };
+    let disposal = if fields.value("erase") == "yes" { Disposal::Erase } else { Disposal::Trash };
 
     let remove = async move {
         let publisher = &app.publisher;
-        let always = Precondition::default();
-        for other in others {
+        let unconditional = Precondition::default();
+        for other in other_editions {
             let single = RemovalRequest { edition: Some(other), ..request.clone() };
-            publisher.remove_if(&always, single, disposal).await?;
+            publisher.remove_if(&unconditional, single, disposal).await?;
         }
         Ok::<_, CommitError>(
             Box::pin(publisher.remove_and_go_back(request, disposal, language)).await?,
@@ -294,20 +309,20 @@ pub(super) async fn remove(app: App, Submitted { signed, fields }: Submitted) ->
         _ if edition.is_some() => "edition-deleted",
         _ => "taken-back",
     };
-    let since = report.backups.first().map(|oldest| oldest.made_at.as_millis().to_string());
+    let oldest_backup = report.backups.first().map(|oldest| oldest.made_at.as_millis().to_string());
     let mut pairs = vec![("dataset", dataset), ("done", done)];
-    if let Some(since) = &since {
-        pairs.push(("backups", since.as_str()));
+    if let Some(oldest_backup) = &oldest_backup {
+        pairs.push(("backups", oldest_backup.as_str()));
     }
     let page = if is_personal_data { PATH } else { files::PATH };
-    redirect(language, page, pairs, "")
+    redirect(language, page, pairs)
 }
 
 /// Resumes the link that delivered a removed file.
 pub(super) async fn resume(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let language = signed.language();
-    let dataset = fields.one("dataset");
+    let dataset = fields.value("dataset");
     let id = dataset.parse::<DatasetName>()?;
-    app.publisher.resume_links(id, Some(fields.one("name").to_owned())).await?;
-    redirect(language, files::PATH, [("dataset", dataset), ("done", "link-resumed")], "")
+    app.publisher.resume_links(id, Some(fields.value("name").to_owned())).await?;
+    redirect(language, files::PATH, [("dataset", dataset), ("done", "link-resumed")])
 }

@@ -39,34 +39,36 @@ const COPIES_SHOWN: usize = 50;
 pub(super) async fn page(app: App, signed: SignedIn) -> Response {
     let services = app.clone();
     let outcome = rules::Outcome::of(&app, &signed);
-    let make = move |ui: &AdminUi<'_>| {
+    let render = move |ui: &AdminUi<'_>| {
         let mut reporter = services.replica_reporter(ui.language())?;
         let overview = reporter.overview(now())?;
-        let short = reporter.worst_shortfalls(FILES_SHOWN)?;
+        let shortfalls = reporter.worst_shortfalls(FILES_SHOWN)?;
 
         let request = PageRequest { after: None, limit: FILES_SHOWN };
         let filter = RemovalFilter { dataset: None, is_unconfirmed: true };
         // Unconfirmed removals are listed even if newer, confirmed ones would fill the list.
         let unconfirmed = reporter.removals(filter, &request)?.removals;
         let mut removed = reporter.removals(RemovalFilter::default(), &request)?;
-        removed
-            .removals
-            .retain(|removal| unconfirmed.iter().all(|other| other.edition != removal.edition));
+        let is_unconfirmed = |removal: &FileRemoval| {
+            unconfirmed.iter().any(|other| other.edition == removal.edition)
+        };
+        removed.removals.retain(|removal| !is_unconfirmed(removal));
         removed.removals = unconfirmed.into_iter().chain(removed.removals).collect();
+
         let main = html! {
             h1 { (ui.text(general::COPIES_OF_FILES)) }
             (outcome.notice(ui))
-            (own_files(ui, &overview, &short))
+            (own_files(ui, &overview, &shortfalls))
             (removals(ui, &removed))
-            (held(ui, &overview))
+            (copies_for_others(ui, &overview))
             (rules::section(ui, &overview, &outcome))
         };
-        Ok(ui.around(ui.text(general::COPIES_OF_FILES), PATH, &main))
+        Ok(ui.in_layout(ui.text(general::COPIES_OF_FILES), PATH, &main))
     };
-    Box::pin(signed.show(app, move |_, ui| make(ui))).await
+    Box::pin(signed.show(app, move |_, ui| render(ui))).await
 }
 
-fn bytes(language: Language, bytes: u64) -> String {
+fn format_bytes(language: Language, bytes: u64) -> String {
     size(language, &bytes.to_string()).unwrap_or_else(|| "0 B".to_owned())
 }
 
@@ -83,7 +85,7 @@ fn dataset_link(ui: &AdminUi<'_>, dataset: EntityId, title: &str) -> Html {
 }
 
 /// States how many items a list omits, and names the command that lists them all.
-fn the_rest(ui: &AdminUi<'_>, (shown, total): (usize, u64), command: &str) -> Html {
+fn omitted_note(ui: &AdminUi<'_>, (shown, total): (usize, u64), command: &str) -> Html {
     let left_out = total.saturating_sub(u64::try_from(shown).unwrap_or(u64::MAX));
     html! {
         @if left_out > 0 {
@@ -96,7 +98,7 @@ fn the_rest(ui: &AdminUi<'_>, (shown, total): (usize, u64), command: &str) -> Ht
     }
 }
 
-fn own_files(ui: &AdminUi<'_>, overview: &ReplicaOverview, short: &ShortfallList) -> Html {
+fn own_files(ui: &AdminUi<'_>, overview: &ReplicaOverview, shortfalls: &ShortfallList) -> Html {
     let own = &overview.own;
     let reasons =
         Shortfall::ALL.into_iter().filter(|reason| own.shortfalls.contains_key(reason.word()));
@@ -112,17 +114,17 @@ fn own_files(ui: &AdminUi<'_>, overview: &ReplicaOverview, short: &ShortfallList
                 }
                 @if own.below_target == 0 { p.done { "✓ " (ui.text(msg::ALL_KEPT)) } }
             }
-            @for reason in reasons { (advice(ui, reason)) }
-            @if !short.files.is_empty() {
-                ul.own { @for file in &short.files { li { (shortfall(ui, file)) } } }
+            @for reason in reasons { (shortfall_advice(ui, reason)) }
+            @if !shortfalls.files.is_empty() {
+                ul.own { @for file in &shortfalls.files { li { (shortfall(ui, file)) } } }
             }
-            (the_rest(ui, (short.files.len(), short.total), "dela replicas shortfalls"))
+            (omitted_note(ui, (shortfalls.files.len(), shortfalls.total), "dela replicas shortfalls"))
         }
     }
 }
 
 /// Suggests how the publisher can resolve a shortfall, and folds the commands and settings.
-fn advice(ui: &AdminUi<'_>, shortfall: Shortfall) -> Html {
+fn shortfall_advice(ui: &AdminUi<'_>, shortfall: Shortfall) -> Html {
     let Some(remedy) = remedy(shortfall).map(|remedy| ui.text(remedy)) else { return html! {} };
     let plain = match shortfall {
         Shortfall::TooFewOffers => msg::ASK_TO_KEEP,
@@ -163,7 +165,7 @@ fn removals(ui: &AdminUi<'_>, list: &RemovalList) -> Html {
                 p { (ui.text(msg::REMOVALS_TEXT)) }
                 ul.own { @for removed in &list.removals { li { (removal(ui, removed)) } } }
             }
-            (the_rest(ui, (list.removals.len(), list.total), "dela replicas removals"))
+            (omitted_note(ui, (list.removals.len(), list.total), "dela replicas removals"))
         }
     }
 }
@@ -192,7 +194,7 @@ fn removal(ui: &AdminUi<'_>, removal: &FileRemoval) -> Html {
             strong { (removal.name) } " · " (dataset_link(ui, removal.dataset, &removal.title))
             div.quiet {
                 (ui.text(msg::REMOVED)) " " (moment(removal.removed_at)) " · "
-                (removal.edition.short()) " · " (bytes(ui.language(), removal.bytes))
+                (removal.edition.short()) " · " (format_bytes(ui.language(), removal.bytes))
             }
             @for (name, agencies) in groups.iter().filter(|(_, agencies)| !agencies.is_empty()) {
                 div { (ui.text(*name)) " (" (agencies.len()) "): " (parties(ui, agencies)) }
@@ -209,7 +211,7 @@ fn removal(ui: &AdminUi<'_>, removal: &FileRemoval) -> Html {
 }
 
 fn parties(ui: &AdminUi<'_>, agencies: &[RemovalParty]) -> Html {
-    let names: Vec<&str> = agencies.iter().take(AGENCIES_SHOWN).map(|it| &*it.name).collect();
+    let names: Vec<&str> = agencies.iter().take(AGENCIES_SHOWN).map(|party| &*party.name).collect();
     html! {
         (names.join(", "))
         @if agencies.len() > names.len() {
@@ -219,7 +221,7 @@ fn parties(ui: &AdminUi<'_>, agencies: &[RemovalParty]) -> Html {
 }
 
 /// Shows the copies that this node holds for other agencies.
-fn held(ui: &AdminUi<'_>, overview: &ReplicaOverview) -> Html {
+fn copies_for_others(ui: &AdminUi<'_>, overview: &ReplicaOverview) -> Html {
     let language = ui.language();
     let shown = overview.agencies.iter().take(COPIES_SHOWN);
     let agencies = u64::try_from(overview.agencies.len()).unwrap_or(u64::MAX);
@@ -232,8 +234,8 @@ fn held(ui: &AdminUi<'_>, overview: &ReplicaOverview) -> Html {
                 div {
                     dt { (ui.text(msg::SPACE)) }
                     dd {
-                        (bytes(language, overview.used_bytes)) " " (ui.text(general::OF)) " "
-                        (bytes(language, overview.room_bytes))
+                        (format_bytes(language, overview.used_bytes)) " " (ui.text(general::OF)) " "
+                        (format_bytes(language, overview.room_bytes))
                     }
                 }
                 @if overview.waiting > 0 { (figure(ui, msg::TO_FETCH, overview.waiting)) }
@@ -254,14 +256,14 @@ fn held(ui: &AdminUi<'_>, overview: &ReplicaOverview) -> Html {
                             a href=(ui.path_with(COPIES_PATH, [("agency", id.as_str())])) { (agency.name) }
                             div.quiet {
                                 (ui.text(general::FILES)) ": " (language.number(agency.files)) " · "
-                                (bytes(language, agency.bytes))
+                                (format_bytes(language, agency.bytes))
                             }
                         }
                         (rules::exclude_form(ui, msg::EXCLUDE, ("agency", &id), &agency.name))
                     }
                 } }
             }
-            (the_rest(ui, (COPIES_SHOWN, agencies), "dela replicas"))
+            (omitted_note(ui, (COPIES_SHOWN, agencies), "dela replicas"))
         }
     }
 }
@@ -271,14 +273,14 @@ pub(super) async fn copies(app: App, signed: SignedIn) -> Response {
     let services = app.clone();
     let agency = signed.param("agency");
     let after = signed.param("after");
-    let shown = signed.show(app, move |index, ui| {
+    let rendering = signed.show(app, move |index, ui| {
         let id = if agency.is_empty() { None } else { Some(index.agency_named(&agency)?) };
         let after = if after.is_empty() { None } else { Some(after.parse::<Cursor>()?) };
         let request = PageRequest { after, limit: COPIES_SHOWN };
         let list = services.replica_reporter(ui.language())?.copies(id, &request)?;
         Ok(copies_page(ui, &list, &agency))
     });
-    Box::pin(shown).await
+    Box::pin(rendering).await
 }
 
 fn copies_page(ui: &AdminUi<'_>, list: &ReplicaCopyList, agency: &str) -> Html {
@@ -301,7 +303,7 @@ fn copies_page(ui: &AdminUi<'_>, list: &ReplicaCopyList, agency: &str) -> Html {
             }
         }
     };
-    ui.around(ui.text(msg::THEIRS), PATH, &main)
+    ui.in_layout(ui.text(msg::THEIRS), PATH, &main)
 }
 
 fn dataset_copies(ui: &AdminUi<'_>, copies: &[ReplicaCopy]) -> Html {
@@ -313,7 +315,7 @@ fn dataset_copies(ui: &AdminUi<'_>, copies: &[ReplicaCopy]) -> Html {
             @for copy in copies {
                 div.quiet {
                     @if !copy.name.is_empty() { (copy.name) " · " }
-                    (copy.edition.short()) " · " (bytes(ui.language(), copy.bytes))
+                    (copy.edition.short()) " · " (format_bytes(ui.language(), copy.bytes))
                     @if copy.role == Role::Pinned.word() { " · " (ui.text(msg::PINNED)) }
                     @if copy.is_leaving { " · " (ui.text(msg::LEAVING)) }
                 }

@@ -11,8 +11,8 @@ use maud::{Html, html};
 
 use super::AdminUi;
 use super::auth::{SignedIn, Submitted};
-use super::files::{self, Chosen, begin_review, own_dataset, review_failed};
-use super::layout::redirect;
+use super::files::{self, UploadTarget, begin_review, own_dataset, review_failed};
+use super::layout::{redirect, redirect_to_fragment};
 use super::waiting::{Acceptance, Placement, WaitingFile};
 use crate::admin::Workspaces as _;
 use crate::i18n::language::Language;
@@ -48,7 +48,11 @@ pub(super) const PATH: &str = "/share/files/review";
 const LOOK_AGAIN: &str = "look-again";
 
 /// Returns the hidden fields that identify the file under review and how it is read.
-pub(super) fn hidden_fields(ui: &AdminUi<'_>, target: Chosen<'_>, file: &WaitingFile) -> Html {
+pub(super) fn hidden_fields(
+    ui: &AdminUi<'_>,
+    target: UploadTarget<'_>,
+    file: &WaitingFile,
+) -> Html {
     let (field, id) = target.pair();
     html! {
         (ui.csrf_field())
@@ -63,15 +67,19 @@ pub(super) fn is_current(file: &WaitingFile, shown: &str) -> bool {
 }
 
 /// Finds the file that is under review for a dataset or a draft.
-pub(super) fn find(app: &App, signed: &SignedIn, target: Chosen<'_>) -> Option<WaitingFile> {
+pub(super) fn find(app: &App, signed: &SignedIn, target: UploadTarget<'_>) -> Option<WaitingFile> {
     app.with_workspace(&signed.key, |workspace| workspace.waiting(target).cloned()).flatten()
 }
 
 /// Stores a new reading of the file under review, unless another file has taken its place.
-pub(super) fn store(app: &App, signed: &SignedIn, target: Chosen<'_>, file: WaitingFile) {
+pub(super) fn store(app: &App, signed: &SignedIn, target: UploadTarget<'_>, file: WaitingFile) {
     app.with_workspace(&signed.key, |workspace| {
         let is_same = |old: &&mut WaitingFile| {
-            old.upload() == file.upload() && (file.upload().is_some() || old.name() == file.name())
+            match file.upload() {
+                Some(upload) => old.upload() == Some(upload),
+                // A file that is already shared has no upload, and is known by its name.
+                None => old.upload().is_none() && old.name() == file.name(),
+            }
         };
         if let Some(old) = workspace.waiting(target).filter(is_same) {
             *old = file;
@@ -82,20 +90,20 @@ pub(super) fn store(app: &App, signed: &SignedIn, target: Chosen<'_>, file: Wait
 /// Leads back to the review, with the reason that the file was not published.
 pub(super) fn send_back(
     language: Language,
-    target: Chosen<'_>,
+    target: UploadTarget<'_>,
     done: &str,
     anchor: &str,
 ) -> Rejection {
-    Rejection::with(redirect(language, PATH, [target.pair(), ("done", done)], anchor))
+    Rejection::with(redirect_to_fragment(language, PATH, [target.pair(), ("done", done)], anchor))
 }
 
 /// Starts the review of a published file, or saves the form and shows the result.
 pub(super) async fn change(app: App, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = &submitted;
-    if fields.one("do") == "begin" {
+    if fields.value("do") == "begin" {
         return Box::pin(begin(&app, &submitted)).await;
     }
-    let target = Chosen::from_fields(fields.one("dataset"), fields.one("draft"));
+    let target = UploadTarget::from_fields(fields.value("dataset"), fields.value("draft"));
     let saved = Box::pin(saving::save(&app, &submitted, target)).await?;
     saved.next_page(signed.language(), target, fields).await
 }
@@ -103,12 +111,12 @@ pub(super) async fn change(app: App, submitted: Submitted) -> PageResult {
 async fn begin(app: &App, submitted: &Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let language = signed.language();
-    let dataset = fields.one("dataset");
+    let dataset = fields.value("dataset");
     let id = own_dataset(app, dataset, language).await?;
-    let file = WaitingFile::from_shared(&app.publisher, id, fields.one("name")).await;
+    let file = WaitingFile::from_shared(&app.publisher, id, fields.value("name")).await;
     let file = file.map_err(|error| review_failed(error, language))?;
     begin_review(app, signed, dataset, &file);
-    redirect(language, PATH, [("dataset", dataset)], "")
+    redirect(language, PATH, [("dataset", dataset)])
 }
 
 /// Saves the form, and returns the file if the form asks to publish it and every change has a
@@ -116,7 +124,7 @@ async fn begin(app: &App, submitted: &Submitted) -> PageResult {
 pub(super) async fn save_to_publish(
     app: &App,
     submitted: &Submitted,
-    target: Chosen<'_>,
+    target: UploadTarget<'_>,
 ) -> PageResult<WaitingFile> {
     let Submitted { signed, fields } = submitted;
     let saved = Box::pin(saving::save(app, submitted, target)).await?;
@@ -131,7 +139,7 @@ pub(super) async fn save_to_publish(
 pub(super) async fn accept(
     app: &App,
     Submitted { signed, fields }: &Submitted,
-    target: Chosen<'_>,
+    target: UploadTarget<'_>,
     file: &WaitingFile,
 ) -> PageResult<EditionPlan> {
     let language = signed.language();
@@ -142,7 +150,7 @@ pub(super) async fn accept(
     if file.is_misfit() {
         return Err(back("misfit", "misfit"));
     }
-    let anyway = fields.one("anyway") == "yes";
+    let anyway = fields.value("anyway") == "yes";
     match Box::pin(file.accept(&app.publisher, anyway, language)).await {
         Ok(Acceptance::Ready(plan)) if plan.verdict().is_ok() => Ok(*plan),
         Ok(Acceptance::Ready(_)) => Err(back("unsaid", "anyway")),
@@ -150,18 +158,18 @@ pub(super) async fn accept(
             store(app, signed, target, *changed);
             Err(back(LOOK_AGAIN, ""))
         }
-        Err(error) => Err(failed(signed, target, error)),
+        Err(error) => Err(reading_failed(signed, target, error)),
     }
 }
 
 /// Returns the page for an error in reading the file. If the upload has expired, the review keeps
 /// what was typed and offers to choose the file again.
-fn failed(
+fn reading_failed(
     signed: &SignedIn,
-    target: Chosen<'_>,
+    target: UploadTarget<'_>,
     error: dela_core::publish::PublishError,
 ) -> Rejection {
-    if files::is_expired(&error) && matches!(target, Chosen::Draft(_)) {
+    if files::is_expired(&error) && matches!(target, UploadTarget::Draft(_)) {
         signed.about.changed_nothing();
         return send_back(signed.language(), target, "expired", "");
     }
@@ -170,12 +178,12 @@ fn failed(
 
 /// Leads to where the work continues after a review has ended, as when the publisher presses the
 /// browser's Back button after publishing.
-fn ended(app: &App, signed: &SignedIn, target: Chosen<'_>) -> Rejection {
+fn redirect_after_end(app: &App, signed: &SignedIn, target: UploadTarget<'_>) -> Rejection {
     match target {
-        Chosen::Dataset(_) => {
+        UploadTarget::Dataset(_) => {
             let pairs = [target.pair(), ("done", "no-review")];
-            Rejection::with(redirect(signed.language(), files::PATH, pairs, ""))
+            Rejection::with(redirect(signed.language(), files::PATH, pairs))
         }
-        Chosen::Draft(id) => super::dataset::gone(app, signed, id),
+        UploadTarget::Draft(id) => super::dataset::gone(app, signed, id),
     }
 }

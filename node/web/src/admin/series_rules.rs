@@ -19,7 +19,7 @@ use maud::{Html, html};
 
 use super::AdminUi;
 use super::auth::{Fields, SignedIn, Submitted, run_blocking};
-use super::field::{self, Line};
+use super::field::{self, Input};
 use super::files::{self, own_dataset};
 use super::review::redaction::{COLUMNS_LISTED, COMPARISONS};
 use crate::i18n::{general, redaction as msg};
@@ -92,21 +92,32 @@ pub(super) fn of_dataset(
                 }
             }
             @for (rule, lacking) in &rules {
-                @let showing = files_that_show(&view.files, rule).into_iter();
-                @let files: Vec<&str> = showing.filter(|file| lacking.iter().any(|name| name == file)).collect();
+                @let files = unredacted_files(view, rule, lacking);
                 @if !files.is_empty() { p.warning {
                     (ui.text(SOME_LACK)) " " (in_language(&rule.describe(), ui.language())) ": "
                     (files.join(", ")) ". " a href=(address) { (ui.text(msg::CHANGE)) }
                 } }
             }
-});
+        });
         links.push(html! { li { a href=(address) {
             (ui.text(LINK)) " " (name) @if series.files.len() > 1 { " " (ui.text(AND_OTHERS)) }
         } } });
     }
 
-    let links = html! { @if !links.is_empty() { h2 { (ui.text(msg::TITLE)) } ul { @for link in links { (link) } } } };
+    let links = html! {
+        @if !links.is_empty() {
+            h2 { (ui.text(msg::TITLE)) }
+            ul { @for link in links { (link) } }
+        }
+    };
     Ok((html! { @for alert in alerts { (alert) } }, links))
+}
+
+/// Returns the files among `lacking` in which a rule might hide something.
+fn unredacted_files<'v>(view: &'v DatasetView, rule: &Rule, lacking: &[String]) -> Vec<&'v str> {
+    let mut files = files_that_show(&view.files, rule);
+    files.retain(|file| lacking.iter().any(|name| name == file));
+    files
 }
 
 /// The result of a form.
@@ -126,8 +137,8 @@ async fn show(app: App, signed: SignedIn) -> PageResult {
 
 async fn change(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let language = signed.language();
-    let dataset = own_dataset(&app, fields.one("dataset"), language).await?;
-    let name = fields.one("name").to_owned();
+    let dataset = own_dataset(&app, fields.value("dataset"), language).await?;
+    let name = fields.value("name").to_owned();
     signed.about.file(&name);
 
     let Some(rules) = stated_rules(&fields) else {
@@ -135,11 +146,11 @@ async fn change(app: App, Submitted { signed, fields }: Submitted) -> PageResult
     };
     let mut options = EditionOptions::new(Some(dataset), &name, Submitter::Reviewer, language);
     options.redaction = Some(RedactionChange::Add(rules));
-    options.anyway = fields.one("anyway") == "yes";
+    options.anyway = fields.value("anyway") == "yes";
 
     let node = app.clone();
-    let first = name.clone();
-    let series = run_blocking(move || Ok(node.series_with(dataset, &first)?)).await?;
+    let file_name = name.clone();
+    let series = run_blocking(move || Ok(node.series_with(dataset, &file_name)?)).await?;
     let publisher = app.publisher.clone();
     let work =
         async move { Ok::<_, ApiError>(publisher.redact_series(dataset, &series, options).await) };
@@ -160,16 +171,14 @@ async fn change(app: App, Submitted { signed, fields }: Submitted) -> PageResult
 
 /// Returns the rules that a form adds, or `None` if they are invalid.
 fn stated_rules(fields: &Fields) -> Option<Vec<Rule>> {
-    let masked = fields.pairs().filter(|(name, _)| *name == "masked");
-    let masked = masked.map(|(_, column)| column.to_owned()).collect();
-    let parameter = [fields.one("column"), fields.one("comparison")].concat();
-    let rule = match fields.one("do") {
+    let masked = fields.all("masked");
+    let parameter = [fields.value("column"), fields.value("comparison")].concat();
+    let rule = match fields.value("do") {
         "apply" => return Some(Vec::new()),
-        "extend" => serde_json::from_str(fields.one("rule")).ok()?,
-        "drop" => {
-            Rule::new(Action::DropRows, Vec::new()).with_condition(&parameter, fields.one("value"))
-        }
-        _ => Rule::new(Action::Mask, masked).with_condition(&parameter, fields.one("value")),
+        "extend" => serde_json::from_str(fields.value("rule")).ok()?,
+        "drop" => Rule::new(Action::DropRows, Vec::new())
+            .with_condition(&parameter, fields.value("value")),
+        _ => Rule::new(Action::Mask, masked).with_condition(&parameter, fields.value("value")),
     };
     let rules = vec![rule];
     Redaction::default().add(&rules).is_ok().then_some(rules)
@@ -184,16 +193,17 @@ async fn respond(
     outcome: Outcome,
 ) -> PageResult {
     let node = app.clone();
-    let page = move |index: &Index, ui: &AdminUi<'_>| -> Result<Html, ApiError> {
+    let render = move |index: &Index, ui: &AdminUi<'_>| -> Result<Html, ApiError> {
         let series = node.series_with(dataset, &name)?;
         let rules = node.publisher.redactor().series_rules(dataset, &series)?.rules;
-        let target: [(&str, &dyn std::fmt::Display); 2] = [("dataset", &dataset), ("name", &name)];
+        let hidden_fields: [(&str, &dyn std::fmt::Display); 2] =
+            [("dataset", &dataset), ("name", &name)];
         let back = ui.path_with(files::PATH, [("dataset", dataset.to_string().as_str())]);
 
         let main = html! {
             p.by { a href=(back) { (node.publisher.dataset_title(dataset)) } }
             h1 { (ui.text(msg::TITLE)) }
-            (result(ui, &outcome))
+            (outcome_notice(ui, &outcome))
             p { (ui.text(LEAD)) }
             p.quiet { (ui.text(general::FILES)) ": " (series.files.join(", ")) }
             @if !rules.is_empty() { h2 { (ui.text(msg::RULES)) } }
@@ -201,7 +211,7 @@ async fn respond(
                 @let text = in_language(&rule.describe(), ui.language());
                 div { (text) @if !lacking.is_empty() { div.quiet { (ui.text(NOT_IN)) " " (lacking.join(", ")) } } }
                 @if !lacking.is_empty() {
-                    (ui.form(PATH, &target, &html! {
+                    (ui.form(PATH, &hidden_fields, &html! {
                         input type="hidden" name="do" value="extend";
                         input type="hidden" name="rule" value=(serde_json::json!(rule).to_string());
                         (ui.button(EXTEND, &text))
@@ -209,15 +219,19 @@ async fn respond(
                 }
             } } }
             h2 { (ui.text(msg::FILTER)) }
-            (ui.form(PATH, &target, &rule_fields(ui, &columns(index, dataset, &series)?)))
+            (ui.form(PATH, &hidden_fields, &rule_fields(ui, &column_names(index, dataset, &series)?)))
         };
-        Ok(ui.around(ui.text(msg::TITLE), "/share/datasets", &main))
+        Ok(ui.in_layout(ui.text(msg::TITLE), "/share/datasets", &main))
     };
-    Ok(signed.show(app, page).await)
+    Ok(signed.show(app, render).await)
 }
 
 /// Returns the names of the columns in the last file of a series.
-fn columns(index: &Index, dataset: EntityId, series: &Series) -> Result<Vec<String>, ApiError> {
+fn column_names(
+    index: &Index,
+    dataset: EntityId,
+    series: &Series,
+) -> Result<Vec<String>, ApiError> {
     let files = index.public_files(&index.own(), &dataset)?;
     let last = files.iter().find(|file| Some(&file.name) == series.files.last());
     let table = last.and_then(|file| file.newest()?.tables.first());
@@ -233,9 +247,9 @@ fn rule_fields(ui: &AdminUi<'_>, names: &[String]) -> Html {
     });
     let comparisons: Vec<_> = texts.iter().map(|(suffix, text)| (*suffix, text.as_str())).collect();
     html! {
-        (fields.select(Line::new("column", msg::COLUMN, names.first().map_or("", String::as_str)), &columns))
-        (fields.select(Line::new("comparison", msg::COMPARISON, ""), &comparisons))
-        (fields.line(Line::new("value", msg::VALUE, "")))
+        (fields.select(Input::new("column", msg::COLUMN, names.first().map_or("", String::as_str)), &columns))
+        (fields.select(Input::new("comparison", msg::COMPARISON, ""), &comparisons))
+        (fields.input(Input::new("value", msg::VALUE, "")))
         fieldset {
             legend { (ui.text(msg::MASKED_COLUMNS)) }
             div.choices { @for (number, name) in names.iter().enumerate() {
@@ -252,13 +266,13 @@ fn rule_fields(ui: &AdminUi<'_>, names: &[String]) -> Html {
     }
 }
 
-fn result(ui: &AdminUi<'_>, outcome: &Outcome) -> Html {
+fn outcome_notice(ui: &AdminUi<'_>, outcome: &Outcome) -> Html {
     html! { @match outcome {
         Outcome::None => {},
         Outcome::Invalid => p.errors role="alert" { (ui.text(msg::INVALID)) },
         Outcome::Done(files) => {
             (ui.success(DONE))
-            ul { @for file in files { li { strong { (file.name) } ": " (effect(ui, file)) } } }
+            ul { @for file in files { li { strong { (file.name) } ": " (file_effect(ui, file)) } } }
         },
         Outcome::Refused(reasons, form) => div.errors role="alert" {
             h2 { (ui.text(NOT_DONE)) }
@@ -275,7 +289,7 @@ fn result(ui: &AdminUi<'_>, outcome: &Outcome) -> Html {
     } }
 }
 
-fn effect(ui: &AdminUi<'_>, file: &ChangedFile) -> Html {
+fn file_effect(ui: &AdminUi<'_>, file: &ChangedFile) -> Html {
     html! { @match &file.outcome {
         FileOutcome::Redacted(report) => {
             @match file.hidden_rows() {

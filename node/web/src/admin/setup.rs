@@ -51,20 +51,20 @@ fn own_details(app: &App) -> Result<OwnDetails, ApiError> {
 /// Shows the form with the details in effect.
 pub(super) async fn page(app: App, signed: SignedIn) -> Response {
     let is_saved = signed.param("done") == DONE;
-    let shown = app.clone();
-    let make = move |_: &_, ui: &AdminUi<'_>| {
-        let details = &own_details(&shown)?;
+    let node = app.clone();
+    let render = move |_: &_, ui: &AdminUi<'_>| {
+        let details = &own_details(&node)?;
         let values = &details.current();
         let form = DetailsForm { ui, details, values, faults: &[], is_in_guide: false };
-        let is_outdated = shown.council.as_ref().is_some_and(Council::has_outdated_card);
+        let is_outdated = node.council.as_ref().is_some_and(Council::has_outdated_card);
         let notices = html! {
             @if is_saved { (ui.success(msg::SAVED)) }
             @if details.is_publishing_delayed() { p.notice role="note" { (ui.text(msg::DELAYED)) } }
             @if is_outdated { p.notice role="note" { (ui.text(msg::OUTDATED_CARD)) } }
         };
-        Ok(around(&form, &notices))
+        Ok(details_page(&form, &notices))
     };
-    signed.show(app, make).await
+    signed.show(app, render).await
 }
 
 /// Shows a leaf the URL to register with the national portal, which cannot reach the leaf itself.
@@ -82,7 +82,7 @@ fn portal_urls(form: &DetailsForm<'_>) -> Html {
     }
 }
 
-fn around(form: &DetailsForm<'_>, notices: &Html) -> Html {
+fn details_page(form: &DetailsForm<'_>, notices: &Html) -> Html {
     let ui = form.ui;
     let main = html! {
         h1 { (ui.text(msg::TITLE)) }
@@ -91,7 +91,7 @@ fn around(form: &DetailsForm<'_>, notices: &Html) -> Html {
         (form.markup())
         (portal_urls(form))
     };
-    ui.around(ui.text(msg::TITLE), PATH, &main)
+    ui.in_layout(ui.text(msg::TITLE), PATH, &main)
 }
 
 /// Saves the details, or shows the form again with its errors.
@@ -116,20 +116,20 @@ pub(super) async fn save(app: App, request: Request) -> PageResult {
     let faults = match details.save(typed.clone(), logo, now()).await {
         Ok(()) => {
             let path = if is_from_guide { "/share" } else { PATH };
-            return redirect(language, path, [("done", DONE)], "");
+            return redirect(language, path, [("done", DONE)]);
         }
         Err(SaveError::Invalid(faults)) => faults,
         Err(error) => return Err(ApiError::internal_for_operator(&error).into()),
     };
 
-    let make = move |_: &_, ui: &AdminUi<'_>| {
+    let render = move |_: &_, ui: &AdminUi<'_>| {
         let details = &details;
         let values = &typed.over(&details.current());
         let form = DetailsForm { ui, details, values, faults: &faults, is_in_guide: is_from_guide };
         let is_logo_lost = had_logo && !faults.iter().any(|(field, _)| *field == Field::Logo);
-        Ok(around(&form, &errors(ui, &faults, is_logo_lost)))
+        Ok(details_page(&form, &errors(ui, &faults, is_logo_lost)))
     };
-    Ok(with_status(signed.show(app, make).await, StatusCode::UNPROCESSABLE_ENTITY))
+    Ok(with_status(signed.show(app, render).await, StatusCode::UNPROCESSABLE_ENTITY))
 }
 
 fn errors(ui: &AdminUi<'_>, faults: &[(Field, Fault)], is_logo_lost: bool) -> Html {
@@ -164,6 +164,8 @@ impl Submission {
                 if is_chosen || !bytes.is_empty() {
                     self.logo = LogoChange::Replace(bytes);
                 }
+                // The logo is kept before an error is returned, so that the caller can report its
+                // size.
                 read?;
                 continue;
             }
@@ -209,5 +211,5 @@ pub(super) async fn dismiss(app: App, submitted: Submitted) -> PageResult {
         dismissed.map_err(|error| ApiError::internal_for_operator(&error))
     });
     dismissed.await?;
-    redirect(language, "/share", [], "")
+    redirect(language, "/share", [])
 }

@@ -85,26 +85,26 @@ async fn read_form(app: &App, language: Language, http_request: Request) -> Page
 /// Signs in with a token.
 async fn sign_in(
     app: App,
-    place: ClientInfo,
+    client_info: ClientInfo,
     request: PageRequest,
     http_request: Request,
 ) -> PageResult {
     let language = request.language;
     let fields = read_form(&app, language, http_request).await?;
-    let to = fields.one("to").to_owned();
-    if app.sessions.check_rate_limit(Attempt::Token, place.client, now()).is_err() {
-        return Ok(page_to(app, request, place, Some(Notice::too_many()), to).await);
+    let to = fields.value("to").to_owned();
+    if app.sessions.check_rate_limit(Attempt::Token, client_info.client, now()).is_err() {
+        return Ok(page_to(app, request, client_info, Some(Notice::too_many()), to).await);
     }
 
-    let token = hash(fields.one("token"));
+    let token = hash(fields.value("token"));
     let Some(holder) = app.access.holder(&token) else {
-        app.sessions.record_failure(Attempt::Token, place.client, now());
+        app.sessions.record_failure(Attempt::Token, client_info.client, now());
         tracing::warn!("web UI sign-in failed: invalid token");
         let notice = Notice::new(StatusCode::FORBIDDEN, msg::WRONG_TOKEN, msg::WRONG_TOKEN_TEXT);
-        return Ok(page_to(app, request, place, Some(notice), to).await);
+        return Ok(page_to(app, request, client_info, Some(notice), to).await);
     };
 
-    let session = begin_session(&app, &request, place, Credential::Token(token))?;
+    let session = begin_session(&app, &request, client_info, Credential::Token(token))?;
     app.access.record_sign_in(&holder.name, &Method::POST, PATH, StatusCode::SEE_OTHER);
     Ok(with_cookie(Redirect::to(&destination(&to, language)).into_response(), &session))
 }
@@ -113,7 +113,7 @@ async fn sign_in(
 fn begin_session(
     app: &App,
     request: &PageRequest,
-    place: ClientInfo,
+    client_info: ClientInfo,
     credential: Credential,
 ) -> Result<String, ApiError> {
     let before = cookie(&request.headers, &cookie_name(app));
@@ -121,7 +121,7 @@ fn begin_session(
         app.sessions.end(&key);
     }
     let secret = app.sessions.begin(credential, now()).map_err(no_randomness)?;
-    Ok(session_cookie(app, secret.reveal(), place))
+    Ok(session_cookie(app, secret.reveal(), client_info))
 }
 
 pub(super) fn no_randomness(error: getrandom::Error) -> ApiError {
@@ -142,14 +142,14 @@ fn destination(to: &str, language: Language) -> String {
 /// Returns `to` only if it is the path of an admin page, which prevents open redirects.
 fn own_path(to: &str) -> Option<&str> {
     let path = to.split(['?', '#']).next().unwrap_or_default();
-    let plain = to.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\');
-    (is_admin_path(path) && plain && !path.contains("//") && !path.contains("..")).then_some(to)
+    let is_plain = to.bytes().all(|byte| byte.is_ascii_graphic() && byte != b'\\');
+    (is_admin_path(path) && is_plain && !path.contains("//") && !path.contains("..")).then_some(to)
 }
 
 /// Returns the session cookie. An empty value deletes it.
-fn session_cookie(app: &App, value: &str, place: ClientInfo) -> String {
+fn session_cookie(app: &App, value: &str, client_info: ClientInfo) -> String {
     let name = cookie_name(app);
-    let secure = if place.is_secure { "; Secure" } else { "" };
+    let secure = if client_info.is_secure { "; Secure" } else { "" };
     let ends = if value.is_empty() { "; Max-Age=0" } else { "" };
     format!("{name}={value}; HttpOnly; SameSite=Strict; Path=/{secure}{ends}")
 }
@@ -163,10 +163,10 @@ fn with_cookie(mut response: Response, cookie: &str) -> Response {
 }
 
 /// Signs out.
-async fn sign_out(app: App, place: ClientInfo, submitted: Submitted) -> PageResult {
+async fn sign_out(app: App, client_info: ClientInfo, submitted: Submitted) -> PageResult {
     app.sessions.end(&submitted.signed.key);
-    let response = redirect(submitted.signed.language(), "/share", [("done", "signed-out")], "")?;
-    Ok(with_cookie(response, &session_cookie(&app, "", place)))
+    let response = redirect(submitted.signed.language(), "/share", [("done", "signed-out")])?;
+    Ok(with_cookie(response, &session_cookie(&app, "", client_info)))
 }
 
 #[cfg(test)]

@@ -13,7 +13,7 @@ use maud::{Html, html};
 use super::auth::{Fields, SignedIn, Submitted, run_blocking};
 use super::dataset_page::by_dataset;
 use super::findings::technical;
-use super::layout::redirect;
+use super::layout::{redirect, redirect_to_fragment};
 use super::{AdminUi, RejectedInput, TYPED_CHARS_MAX};
 use crate::admin::Workspaces as _;
 use crate::components::time;
@@ -51,10 +51,10 @@ pub(super) async fn list(app: App, signed: SignedIn) -> Response {
     let mut listed = SourcePage { shown: Vec::new(), after: 0, total: 0 };
     if let Some(registry) = app.scheduler.as_ref().map(Scheduler::sources) {
         let sources = registry.list();
-        let wanted = signed.param("id");
-        let place = sources.iter().position(|source| source.id == wanted);
+        let linked_id = signed.param("id");
+        let position = sources.iter().position(|source| source.id == linked_id);
         // A link to one source opens the page of the list that contains it.
-        let after = place.map(|place| place - place % PAGE_SOURCES);
+        let after = position.map(|position| position - position % PAGE_SOURCES);
         listed.after = after.unwrap_or_else(|| signed.param("after").parse().unwrap_or_default());
         listed.total = sources.len();
         for source in sources.into_iter().skip(listed.after).take(PAGE_SOURCES) {
@@ -100,23 +100,23 @@ fn page(
     };
 
     let SourcePage { shown, after, total } = sources;
-    let link = |after: usize| ui.path_with(PATH, [("after", &*after.to_string())]);
+    let page_url = |after: usize| ui.path_with(PATH, [("after", &*after.to_string())]);
     let main = html! {
         h1 { (text(msg::SOURCES)) }
         @if let Some(notice) = notice { (ui.success(notice)) }
         @if let Some(error) = error { div.errors role="alert" { p { (text(error)) } } }
         p { (text(msg::SOURCES_LEAD)) }
         @if *total == 0 { p { (text(msg::NO_SOURCES)) } }
-        @for source in shown { (one(ui, source)) }
+        @for source in shown { (source_section(ui, source)) }
         @if *total > PAGE_SOURCES {
-            (pages(ui.frame, *after..after.saturating_add(shown.len()), *total, PAGE_SOURCES, link))
+            (pages(ui.frame, *after..after.saturating_add(shown.len()), *total, PAGE_SOURCES, page_url))
         }
         details open[error.is_some()] {
             summary { (text(msg::ADD_SOURCE)) }
             (form(ui, typed, fault))
         }
     };
-    ui.around(text(msg::SOURCES), PATH, &main)
+    ui.in_layout(text(msg::SOURCES), PATH, &main)
 }
 
 /// Returns the form that adds a source.
@@ -132,17 +132,17 @@ pub(super) fn form(ui: &AdminUi<'_>, typed: &RejectedInput, fault: &str) -> Html
             input #owner name="owner" value=(typed.owner) autocomplete="off"
                 aria-describedby="owner-hint";
         }))
-        (times(ui, "new", or(&typed.every, "360"), or(&typed.grace, "72")))
+        (interval_fields(ui, "new", typed_or(&typed.every, "360"), typed_or(&typed.grace, "72")))
         p { button.button type="submit" { (ui.text(msg::ADD)) } }
     })
 }
 
-fn or<'a>(typed: &'a str, usual: &'a str) -> &'a str {
+fn typed_or<'a>(typed: &'a str, usual: &'a str) -> &'a str {
     if typed.is_empty() { usual } else { typed }
 }
 
 /// Shows the fields for the harvest interval and for the grace period of vanished records.
-fn times(ui: &AdminUi<'_>, id: &str, minutes: &str, hours: &str) -> Html {
+fn interval_fields(ui: &AdminUi<'_>, id: &str, minutes: &str, hours: &str) -> Html {
     let fields = [
         ("every", msg::EVERY, msg::EVERY_UNIT, minutes),
         ("grace", msg::GRACE, msg::GRACE_UNIT, hours),
@@ -162,7 +162,10 @@ fn times(ui: &AdminUi<'_>, id: &str, minutes: &str, hours: &str) -> Html {
     }
 }
 
-fn one(ui: &AdminUi<'_>, ShownSource { source, is_incomplete, listing }: &ShownSource) -> Html {
+fn source_section(
+    ui: &AdminUi<'_>,
+    ShownSource { source, is_incomplete, listing }: &ShownSource,
+) -> Html {
     let language = ui.language();
     let text = |words| ui.text(words);
 
@@ -247,7 +250,7 @@ fn settings(ui: &AdminUi<'_>, source: &Source, listing: &ListingSettings) -> Htm
             summary { (text(msg::SOURCE_SETTINGS)) span.hidden { ": " (source.address) } }
             (ui.form("/share/sources/change", &[("id", &source.id)], &html! {
                 (listing::fields(ui, &source.id, listing, &[]))
-                (times(ui, &source.id, &source.every_minutes.to_string(), &source.grace_hours.to_string()))
+                (interval_fields(ui, &source.id, &source.every_minutes.to_string(), &source.grace_hours.to_string()))
                 (ui.checkbox(&paused, "paused", msg::PAUSED, source.paused))
                 p { button.button type="submit" { (text(general::SAVE)) } }
             }))
@@ -269,17 +272,17 @@ fn settings(ui: &AdminUi<'_>, source: &Source, listing: &ListingSettings) -> Htm
 }
 
 /// Parses a number field, ignoring spaces.
-fn number(fields: &Fields, name: &str) -> Option<u32> {
-    let digits: String = fields.one(name).chars().filter(|c| !c.is_whitespace()).collect();
+fn parse_number(fields: &Fields, name: &str) -> Option<u32> {
+    let digits: String = fields.value(name).chars().filter(|c| !c.is_whitespace()).collect();
     digits.parse().ok()
 }
 
 /// Adds a source.
 pub(super) async fn add(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let new = NewSource {
-        address: with_owner(&address_meant(fields.one("address")), fields.one("owner")),
-        every_minutes: number(&fields, "every"),
-        grace_hours: number(&fields, "grace"),
+    let source = NewSource {
+        address: with_owner(&address_meant(fields.value("address")), fields.value("owner")),
+        every_minutes: parse_number(&fields, "every"),
+        grace_hours: parse_number(&fields, "grace"),
         ..NewSource::default()
     };
 
@@ -287,76 +290,74 @@ pub(super) async fn add(app: App, Submitted { signed, fields }: Submitted) -> Pa
     let mut others = Vec::new();
     if listing.listed.is_none() {
         // The first harvest reports why a catalogue cannot be read.
-        let preview = Box::pin(app.scheduler()?.find_catalogue(&new.address)).await?;
+        let preview = Box::pin(app.scheduler()?.find_catalogue(&source.address)).await?;
         others = preview.map_or_default(|preview| preview.other_publishers);
     }
     let is_unanswered = !others.is_empty();
 
-    let typed = |name: &str| fields.one(name).chars().take(TYPED_CHARS_MAX).collect();
+    let as_typed = |name: &str| fields.value(name).chars().take(TYPED_CHARS_MAX).collect();
     let typed = RejectedInput {
-        address: typed("address"),
-        owner: typed("owner"),
-        every: typed("every"),
-        grace: typed("grace"),
+        address: as_typed("address"),
+        owner: as_typed("owner"),
+        every: as_typed("every"),
+        grace: as_typed("grace"),
         listing: listing::as_entered(&fields),
         others,
     };
     // The input is shown again only if it is rejected.
     app.with_workspace(&signed.key, |workspace| workspace.typed = typed);
 
-    if new.every_minutes.is_none() || new.grace_hours.is_none() {
-        return redirect(signed.language(), PATH, [("fault", "number")], "");
+    if source.every_minutes.is_none() || source.grace_hours.is_none() {
+        return redirect(signed.language(), PATH, [("fault", "number")]);
     }
     if is_unanswered {
-        return redirect(signed.language(), PATH, [("fault", "whose")], "new-whose");
+        return redirect_to_fragment(signed.language(), PATH, [("fault", "whose")], "new-whose");
     }
 
     let added =
-        run_blocking(move || Ok(app.scheduler()?.sources().add_with(&new, &listing, now())));
+        run_blocking(move || Ok(app.scheduler()?.sources().add_with(&source, &listing, now())));
     redirect_to_list(&signed, added.await?, "added")
 }
 
 /// Redirects to the list, with the outcome of a change.
 fn redirect_to_list(
     signed: &SignedIn,
-    done: Result<Source, SourceFault>,
+    result: Result<Source, SourceFault>,
     notice: &'static str,
 ) -> PageResult {
     let language = signed.language();
-    match done {
+    match result {
         Ok(source) => {
             signed.about.set_target(&source.id);
-            let place =
+            let anchor =
                 if notice == "removed" { String::new() } else { format!("s-{}", source.id) };
-            redirect(language, PATH, [("done", notice), ("id", &source.id)], &place)
+            redirect_to_fragment(language, PATH, [("done", notice), ("id", &source.id)], &anchor)
         }
         Err(SourceFault::BadAddress(_)) => {
-            redirect(language, PATH, [("fault", "address")], "address")
+            redirect_to_fragment(language, PATH, [("fault", "address")], "address")
         }
         Err(SourceFault::OutOfRange { name: "every_minutes" | "grace_hours", .. }) => {
-            redirect(language, PATH, [("fault", "number")], "")
+            redirect(language, PATH, [("fault", "number")])
         }
-        Err(SourceFault::OutOfRange { .. }) => {
-            redirect(language, PATH, [("fault", "publishers")], "")
-        }
+        Err(SourceFault::OutOfRange { .. }) => redirect(language, PATH, [("fault", "publishers")]),
         Err(fault) => Err(fault.into()),
     }
 }
 
 /// Changes a source's interval and grace period, and pauses or resumes it.
 pub(super) async fn change(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let every = number(&fields, "every");
-    let grace = number(&fields, "grace");
+    let every = parse_number(&fields, "every");
+    let grace = parse_number(&fields, "grace");
     if every.is_none() || grace.is_none() {
-        return redirect(signed.language(), PATH, [("fault", "number")], "");
+        return redirect(signed.language(), PATH, [("fault", "number")]);
     }
     let change = SourceChange {
         every_minutes: every,
         grace_hours: grace,
-        paused: Some(fields.one("paused") == "yes"),
+        paused: Some(fields.value("paused") == "yes"),
         ..SourceChange::default()
     };
-    let id = fields.one("id").to_owned();
+    let id = fields.value("id").to_owned();
     let listing = listing::read(&fields);
     let changed = run_blocking(move || app.change_source(&id, &change, &listing));
     redirect_to_list(&signed, changed.await?, "saved")
@@ -364,33 +365,35 @@ pub(super) async fn change(app: App, Submitted { signed, fields }: Submitted) ->
 
 /// Removes a source.
 pub(super) async fn remove(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    if fields.one("sure") != "yes" {
-        return redirect(signed.language(), PATH, [], "");
+    if fields.value("sure") != "yes" {
+        return redirect(signed.language(), PATH, []);
     }
-    let removal = app.remove_source(fields.one("id").to_owned(), fields.one("withdraw") == "yes");
+    let removal =
+        app.remove_source(fields.value("id").to_owned(), fields.value("withdraw") == "yes");
     redirect_to_list(&signed, Ok(Box::pin(removal).await?), "removed")
 }
 
 /// Starts a harvest in the background, because it may take half an hour. The list shows its state.
 pub(super) async fn run(app: App, submitted: Submitted) -> PageResult {
-    begin(&app, &submitted, false)
+    start_harvest(&app, &submitted, false)
 }
 
 /// Confirms that the records which vanished from a source should be withdrawn.
 pub(super) async fn accept(app: App, submitted: Submitted) -> PageResult {
-    begin(&app, &submitted, true)
+    start_harvest(&app, &submitted, true)
 }
 
-/// Starts a harvest in the background. With `accepts`, it applies the changes that await approval.
-fn begin(app: &App, submitted: &Submitted, accepts: bool) -> PageResult {
+/// Starts a harvest in the background. With `accepts_changes`, it applies the changes that await
+/// approval.
+fn start_harvest(app: &App, submitted: &Submitted, accepts_changes: bool) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let scheduler = app.scheduler()?.clone();
-    let source = scheduler.sources().source(fields.one("id"))?;
+    let source = scheduler.sources().source(fields.value("id"))?;
     scheduler.sources().refuse_if_restored(&source.id)?;
-    if accepts && source.waiting.is_none() {
+    if accepts_changes && source.waiting.is_none() {
         return Err(SourceFault::NothingWaits(source.id).into());
     }
     let id = source.id.clone();
-    tokio::spawn(async move { scheduler.run_unattended(&id, accepts).await });
+    tokio::spawn(async move { scheduler.run_unattended(&id, accepts_changes).await });
     redirect_to_list(signed, Ok(source), "runs")
 }

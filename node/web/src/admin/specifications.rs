@@ -70,7 +70,7 @@ struct Listed {
 }
 
 /// Returns the specifications that the agency has published or follows. Reads the disk.
-fn listed(index: &Index) -> Result<Vec<Listed>, ApiError> {
+fn own_or_followed(index: &Index) -> Result<Vec<Listed>, ApiError> {
     let own = index.own();
     let mut listed = Vec::new();
     for specification in index.specifications()? {
@@ -91,8 +91,8 @@ async fn list(app: App, signed: SignedIn) -> Response {
     let done = signed.param("done");
     let id = signed.param("id").parse::<EntityId>().ok();
 
-    let make = move |index: &Index, ui: &AdminUi<'_>| {
-        let listed = listed(index)?;
+    let render = move |index: &Index, ui: &AdminUi<'_>| {
+        let listed = own_or_followed(index)?;
         let published = listed.iter().find(|entry| Some(entry.specification.id) == id);
         let notice = match done.as_str() {
             "published" => Some(msg::IS_PUBLISHED),
@@ -127,21 +127,21 @@ async fn list(app: App, signed: SignedIn) -> Response {
                 }
             }
         };
-        Ok(ui.around(ui.text(msg::NAME), PATH, &main))
+        Ok(ui.in_layout(ui.text(msg::NAME), PATH, &main))
     };
-    signed.show(app, make).await
+    signed.show(app, render).await
 }
 
 fn heading(ui: &AdminUi<'_>, listed: &Listed) -> Html {
-    let one = &listed.specification;
+    let specification = &listed.specification;
     html! {
-        a href=(ui.path(&format!("/specification/{}", one.id))) { (one.title) }
-        @if let Some(version) = &one.version { " " span.tag { (version) } }
+        a href=(ui.path(&format!("/specification/{}", specification.id))) { (specification.title) }
+        @if let Some(version) = &specification.version { " " span.tag { (version) } }
         div.quiet {
-            (one.agency_name) " · " (moment(one.issued_at)) " · "
+            (specification.agency_name) " · " (moment(specification.issued_at)) " · "
             (ui.text(joining::FOLLOWED_BY)) " " (listed.datasets)
         }
-        div { (template_link(ui, one)) }
+        div { (template_link(ui, specification)) }
     }
 }
 
@@ -149,10 +149,9 @@ fn followed_row(ui: &AdminUi<'_>, listed: &Listed) -> Html {
     html! {
         div {
             (heading(ui, listed))
-            ul.datasets { @for one in listed.own.iter().take(NAMED_MAX) { li {
-                @let id = one.named.dataset.to_string();
-                @let (title, lang) =
-                    ui.frame.title(&one.title);
+            ul.datasets { @for participant in listed.own.iter().take(NAMED_MAX) { li {
+                @let id = participant.named.dataset.to_string();
+                @let (title, lang) = ui.frame.title(&participant.title);
                 @let path = if ui.may_open(files::PATH) {
                     format!("{}#specifications", ui.path_with(files::PATH, [("dataset", id.as_str())]))
                 } else {
@@ -184,14 +183,15 @@ fn authored_row(ui: &AdminUi<'_>, listed: &Listed) -> Html {
 }
 
 /// Names the publishers whose datasets follow a specification.
-fn affected(ui: &AdminUi<'_>, participants: &[Participant]) -> Html {
-    let names: BTreeSet<&str> = participants.iter().map(|one| one.publisher.as_str()).collect();
-    let named: Vec<&str> = names.iter().copied().take(NAMED_MAX).collect();
+fn affected_publishers(ui: &AdminUi<'_>, participants: &[Participant]) -> Html {
+    let names: BTreeSet<&str> =
+        participants.iter().map(|participant| participant.publisher.as_str()).collect();
+    let first_names: Vec<&str> = names.iter().copied().take(NAMED_MAX).collect();
     html! {
         @if participants.is_empty() { p { (ui.text(msg::NOBODY_FOLLOWS)) } } @else {
             p.warning role="note" {
                 (ui.text(joining::FOLLOWED_BY)) " " (participants.len()) ". "
-                (ui.text(msg::THEIR_PUBLISHERS)) " " (named.join(", "))
+                (ui.text(msg::THEIR_PUBLISHERS)) " " (first_names.join(", "))
                 @if names.len() > NAMED_MAX { " …" } @else { "." }
             }
         }
@@ -201,11 +201,11 @@ fn affected(ui: &AdminUi<'_>, participants: &[Participant]) -> Html {
 /// Explains the effect of a withdrawal, and asks for confirmation.
 async fn confirm(app: App, signed: SignedIn) -> PageResult {
     let specification = find_own(&app, &signed.param("id")).await?;
-    let make = move |index: &Index, ui: &AdminUi<'_>| {
+    let render = move |index: &Index, ui: &AdminUi<'_>| {
         let main = html! {
             h1 { (ui.text(msg::WITHDRAW_TITLE)) }
             p { strong { (specification.title) } }
-            (affected(ui, &index.participants(&specification)?))
+            (affected_publishers(ui, &index.participants(&specification)?))
             p { (ui.text(msg::WITHDRAW_TEXT)) }
             (ui.form(WITHDRAW_PATH, &[("id", &specification.id)], &html! {
                 (ui.field("reason", admin::REASON, Some(msg::REASON_HINT), &html! {
@@ -215,16 +215,16 @@ async fn confirm(app: App, signed: SignedIn) -> PageResult {
                 (ui.submit_or_cancel(admin::WITHDRAW, PATH))
             }))
         };
-        Ok(ui.around(ui.text(msg::WITHDRAW_TITLE), PATH, &main))
+        Ok(ui.in_layout(ui.text(msg::WITHDRAW_TITLE), PATH, &main))
     };
-    Ok(signed.show(app, make).await)
+    Ok(signed.show(app, render).await)
 }
 
 async fn withdraw(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let language = signed.language();
-    let id = find_own(&app, fields.one("id")).await?.id;
+    let id = find_own(&app, fields.value("id")).await?.id;
     let reason = fields.trimmed("reason", REASON_CHARS_MAX);
     let withdrawal = async move { app.publisher.withdraw_specification(id, &reason).await };
     run_to_completion(withdrawal).await?;
-    redirect(language, PATH, [("done", "withdrawn")], "")
+    redirect(language, PATH, [("done", "withdrawn")])
 }

@@ -13,10 +13,10 @@ use maud::{Html, html};
 use super::AdminUi;
 use super::auth::{SignedIn, Submitted, run_blocking};
 use super::entrance;
-use super::files::{self, Chosen};
+use super::files::{self, UploadTarget};
 use super::health::problems;
 use super::joining::{combined_link, template_link};
-use super::layout::redirect;
+use super::layout::redirect_to_fragment;
 use crate::i18n::notes::moderation;
 use crate::i18n::{admin, general};
 use crate::page::PageResult;
@@ -69,64 +69,74 @@ pub(super) fn for_overview(
 /// Returns the rows for the first of the other members' messages.
 pub(super) fn messages(ui: &AdminUi<'_>, all: &[Suggestion]) -> Vec<Html> {
     let open = all.iter().filter(|one| one.action.is_message() && !one.is_dismissed);
-    open.take(MESSAGES_ON_OVERVIEW).map(|message| item(ui, message, "/share")).collect()
+    open.take(MESSAGES_ON_OVERVIEW).map(|message| suggestion_item(ui, message, "/share")).collect()
 }
 
 /// Shows the first suggestions, apart from those that the overview already has as problems, or as
 /// the first steps of a node without data.
 pub(super) fn first(
     ui: &AdminUi<'_>,
-    all: &[Suggestion],
+    suggestions: &[Suggestion],
     problems: &[NodeProblem],
     room: usize,
     has_first_steps: bool,
 ) -> Html {
-    let is_further = |advised: &&Suggestion| {
-        !(has_first_steps && matches!(advised.action, Action::Import | Action::Share))
+    let is_beyond_first_steps = |suggestion: &&Suggestion| {
+        let is_first_step =
+            has_first_steps && matches!(suggestion.action, Action::Import | Action::Share);
+        !is_first_step
     };
-    let is_listed = |id: &String| {
+    let is_shown_as_problem = |id: &String| {
         problems.iter().take(problems::ON_OVERVIEW_MAX).any(|problem| problem.id == *id)
     };
-    let advice = all.iter().filter(|advised| !advised.action.is_message());
-    let open = advice.filter(|advised| {
-        !advised.is_dismissed && !advised.problem.as_ref().is_some_and(is_listed)
-    });
+    let is_open_advice = |suggestion: &&Suggestion| {
+        !suggestion.action.is_message()
+            && !suggestion.is_dismissed
+            && !suggestion.problem.as_ref().is_some_and(is_shown_as_problem)
+    };
+    let shown = suggestions
+        .iter()
+        .filter(is_open_advice)
+        .take(ON_OVERVIEW.min(room))
+        .filter(is_beyond_first_steps);
+
     html! {
-        @if all.iter().any(|advised| is_further(&advised)) {
+        @if suggestions.iter().any(|suggestion| is_beyond_first_steps(&suggestion)) {
             ul.own #suggestions {
-                @for suggestion in open.take(ON_OVERVIEW.min(room)).filter(is_further) { (item(ui, suggestion, "/share")) }
+                @for suggestion in shown { (suggestion_item(ui, suggestion, "/share")) }
             }
             p { a href=(ui.path(PATH)) { (ui.text(ALL)) } }
         }
     }
 }
 
-fn all(app: &App, language: Language) -> Result<Vec<Suggestion>, ApiError> {
+fn all_suggestions(app: &App, language: Language) -> Result<Vec<Suggestion>, ApiError> {
     let reporter = app.reporter();
     Ok(reporter.suggestions(&reporter.problems(language)?.list, language)?)
 }
 
 async fn list(app: App, signed: SignedIn) -> Response {
     let from: usize = signed.param("from").parse().unwrap_or_default();
-    let shown = signed.show(app.clone(), move |_, ui| {
-        let all = all(&app, ui.language())?;
-        let (dismissed, open): (Vec<_>, Vec<_>) = all.iter().skip(from).take(PER_PAGE).partition(|entry| entry.is_dismissed);
+    let rendering = signed.show(app.clone(), move |_, ui| {
+        let suggestions = all_suggestions(&app, ui.language())?;
+        let on_page = suggestions.iter().skip(from).take(PER_PAGE);
+        let (dismissed, open): (Vec<_>, Vec<_>) = on_page.partition(|entry| entry.is_dismissed);
         let next = from.saturating_add(PER_PAGE);
         let main = html! {
             h1 { (ui.text(TITLE)) }
-            @if all.iter().all(|entry| entry.is_dismissed) { p { (ui.text(NONE)) } }
-            ul.own #suggestions { @for suggestion in open { (item(ui, suggestion, PATH)) } }
+            @if suggestions.iter().all(|entry| entry.is_dismissed) { p { (ui.text(NONE)) } }
+            ul.own #suggestions { @for suggestion in open { (suggestion_item(ui, suggestion, PATH)) } }
             @if !dismissed.is_empty() {
                 h2 { (ui.text(DISMISSED)) }
-                ul.own #dismissed { @for suggestion in dismissed { (item(ui, suggestion, PATH)) } }
+                ul.own #dismissed { @for suggestion in dismissed { (suggestion_item(ui, suggestion, PATH)) } }
             }
-            @if next < all.len() {
+            @if next < suggestions.len() {
                 p { a href=(ui.path_with(PATH, [("from", &*next.to_string())])) { (ui.text(MORE)) } }
             }
         };
-        Ok(ui.around(ui.text(TITLE), PATH, &main))
+        Ok(ui.in_layout(ui.text(TITLE), PATH, &main))
     });
-    shown.await
+    rendering.await
 }
 
 /// Returns the link and the label of a suggestion's first step, if it has one.
@@ -156,7 +166,7 @@ fn first_step(ui: &AdminUi<'_>, action: Action) -> Option<(String, Words)> {
     })
 }
 
-fn item(ui: &AdminUi<'_>, suggestion: &Suggestion, back: &str) -> Html {
+fn suggestion_item(ui: &AdminUi<'_>, suggestion: &Suggestion, back: &str) -> Html {
     let Suggestion { id, title, reason, action, .. } = suggestion;
     // Screen readers announce this with each button, and repairs share their title.
     let subject = if suggestion.problem.is_some() { reason } else { title };
@@ -185,10 +195,11 @@ fn item(ui: &AdminUi<'_>, suggestion: &Suggestion, back: &str) -> Html {
 async fn start(app: App, signed: SignedIn) -> PageResult {
     let specification = app.specification(&signed.param("id")).await?;
     let lacks_file = signed.param("done") == "none";
-    let shown = signed.show(app, move |index, ui| {
+    let rendering = signed.show(app, move |index, ui| {
         // A dataset that only describes such data gets the file.
-        let described = index.own_without_rows(&specification)?.map_or_default(|id| id.to_string());
-        let target = Chosen::from_fields(&described, "");
+        let dataset_without_rows =
+            index.own_without_rows(&specification)?.map_or_default(|id| id.to_string());
+        let target = UploadTarget::from_fields(&dataset_without_rows, "");
         let id = specification.id.to_string();
         let main = html! {
             h1 { (specification.title) }
@@ -196,17 +207,19 @@ async fn start(app: App, signed: SignedIn) -> PageResult {
             p { (template_link(ui, &specification)) " · " (combined_link(ui, &specification)) }
             (entrance::form_for(ui.frame, ui.csrf_token, target, Some(&id), lacks_file))
         };
-        Ok(ui.around(&specification.title, PATH, &main))
+        Ok(ui.in_layout(&specification.title, PATH, &main))
     });
-    Ok(shown.await)
+    Ok(rendering.await)
 }
 
 async fn set_dismissed(app: App, submitted: Submitted, is_dismissed: bool) -> PageResult {
     let language = submitted.signed.language();
-    let id = submitted.fields.one("suggestion").to_owned();
+    let id = submitted.fields.value("suggestion").to_owned();
     let saved = run_blocking(move || {
         // It may have ended since the page was shown.
-        let Some(suggestion) = all(&app, language)?.into_iter().find(|entry| entry.id == id) else {
+        let Some(suggestion) =
+            all_suggestions(&app, language)?.into_iter().find(|entry| entry.id == id)
+        else {
             return Ok(());
         };
         app.reporter()
@@ -214,6 +227,6 @@ async fn set_dismissed(app: App, submitted: Submitted, is_dismissed: bool) -> Pa
             .map_err(|error| ApiError::internal_for_operator(&error))
     });
     saved.await?;
-    let back = if submitted.fields.one("back") == PATH { PATH } else { "/share" };
-    redirect(language, back, [], "suggestions")
+    let back = if submitted.fields.value("back") == PATH { PATH } else { "/share" };
+    redirect_to_fragment(language, back, [], "suggestions")
 }

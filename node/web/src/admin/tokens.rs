@@ -16,7 +16,7 @@ use maud::{Html, html};
 
 use super::AdminUi;
 use super::auth::{SignedIn, Submitted, run_blocking};
-use super::layout::redirect;
+use super::layout::{redirect, redirect_to_fragment};
 use crate::admin::Workspaces as _;
 use crate::components::headings::Heading::Plain;
 use crate::components::headings::scrolling_table;
@@ -64,57 +64,58 @@ pub(super) async fn page(app: App, signed: SignedIn) -> Response {
     let after = signed.param("after").parse().ok();
     let has_ended = signed.param("done") == "ended";
     // A new token is taken out of the session, so that it is shown only once.
-    let made = app.with_workspace(&signed.key, |workspace| workspace.made.take()).flatten();
+    let new_token = app.with_workspace(&signed.key, |workspace| workspace.made.take()).flatten();
 
-    let reader = Box::new(app.clone());
+    let node = Box::new(app.clone());
     let who = signed.who.clone();
-    let make = move |_: &_, ui: &AdminUi<'_>| {
-        let (entries, next) = read_log(&reader, after, ENTRIES_SHOWN)?;
-        let tokens = reader.access.tokens();
+    let render = move |_: &_, ui: &AdminUi<'_>| {
+        let (entries, next) = read_log(&node, after, ENTRIES_SHOWN)?;
+        let tokens = node.access.tokens();
         let unused_links = match tokens.sign_in_links() {
             Some(links) => links.count(now()),
             None => Ok(0),
         };
         let view = AccessView {
             tokens,
-            users: signed_in::users(&reader).list(),
+            users: signed_in::users(&node).list(),
             has_ended,
             unused_links: unused_links.map_err(|error| ApiError::internal(&error))?,
-            made,
+            made: new_token,
             fault,
             user: Actor::parse(&who),
-            has_sign_on: reader.oidc.is_some(),
+            has_sign_on: node.oidc.is_some(),
         };
-        Ok(show(ui, &view, &audit_log::section(ui, &entries, after.is_some(), next)))
+        Ok(access_page(ui, &view, &audit_log::section(ui, &entries, after.is_some(), next)))
     };
-    signed.show(app, make).await
+    signed.show(app, render).await
 }
 
 /// Creates a token, which the page then shows once.
 pub(super) async fn add(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let until = Some(fields.one("until").to_owned()).filter(|day| !day.is_empty());
-    let role = fields.one("role").parse().unwrap_or(Role::Read);
-    let new = NewToken { name: fields.one("name").to_owned(), role, until };
-    signed.about.set_target(format_args!("{}: {role}", new.name));
-    let is_own = fields.one("own") == "yes" && matches!(Actor::parse(&signed.who), Actor::Link(_));
+    let until = Some(fields.value("until").to_owned()).filter(|day| !day.is_empty());
+    let role = fields.value("role").parse().unwrap_or(Role::Read);
+    let request = NewToken { name: fields.value("name").to_owned(), role, until };
+    signed.about.set_target(format_args!("{}: {role}", request.name));
+    let is_own =
+        fields.value("own") == "yes" && matches!(Actor::parse(&signed.who), Actor::Link(_));
 
     let tokens = app.access.tokens().clone();
     let who = signed.who.clone();
-    let create = move || Ok(tokens.add_by(new, Actor::parse(&who), now()));
+    let create = move || Ok(tokens.add_by(request, Actor::parse(&who), now()));
     let fault = match run_blocking(create).await? {
         Ok(MadeToken { token, named }) => {
             if is_own {
                 // From now on the audit log names the person, and not the link.
                 app.sessions.set_credential(&signed.key, Credential::Token(hash(&token)));
             }
-            let made = NewTokenView {
+            let new_token = NewTokenView {
                 name: named.name,
                 token: Secret::of(token),
                 until: named.until,
                 is_own,
             };
-            app.with_workspace(&signed.key, |workspace| workspace.made = Some(made));
-            return redirect(signed.language(), PATH, [], "made");
+            app.with_workspace(&signed.key, |workspace| workspace.made = Some(new_token));
+            return redirect_to_fragment(signed.language(), PATH, [], "made");
         }
         Err(TokenFault::File(error)) => return Err(ApiError::internal(&error).into()),
         Err(TokenFault::BadEnd(_)) => "end",
@@ -122,7 +123,7 @@ pub(super) async fn add(app: App, Submitted { signed, fields }: Submitted) -> Pa
         Err(TokenFault::TooMany) => "many",
         Err(TokenFault::BadName | TokenFault::NotFound(_)) => "name",
     };
-    redirect(signed.language(), PATH, [("fault", fault)], "fault")
+    redirect_to_fragment(signed.language(), PATH, [("fault", fault)], "fault")
 }
 
 /// Revokes all unused one-time links.
@@ -133,25 +134,25 @@ pub(super) async fn revoke_links(app: App, submitted: Submitted) -> PageResult {
         links.map_or(Ok(()), |links| links.revoke_all()).map_err(|error| ApiError::internal(&error))
     };
     run_blocking(revoke).await?;
-    redirect(language, PATH, [], "")
+    redirect(language, PATH, [])
 }
 
 /// Revokes a token.
 pub(super) async fn revoke(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let name = fields.one("name").to_owned();
+    let name = fields.value("name").to_owned();
     signed.about.set_target(&name);
     let tokens = app.access.tokens().clone();
     run_blocking(move || Ok(tokens.revoke(&name, now())?)).await?;
-    redirect(signed.language(), PATH, [], "")
+    redirect(signed.language(), PATH, [])
 }
 
 /// Enables a token that was disabled when the node went back in time.
 pub(super) async fn enable(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let name = fields.one("name").to_owned();
+    let name = fields.value("name").to_owned();
     signed.about.set_target(&name);
     let tokens = app.access.tokens().clone();
     run_blocking(move || Ok(tokens.enable(&name, now())?)).await?;
-    redirect(signed.language(), PATH, [], "")
+    redirect(signed.language(), PATH, [])
 }
 
 /// Reminds the user of a one-time link to create a token. It is empty for other users.
@@ -168,7 +169,7 @@ pub(super) fn reminder(ui: &AdminUi<'_>) -> Html {
     }
 }
 
-fn show(ui: &AdminUi<'_>, view: &AccessView<'_>, audit_log: &Html) -> Html {
+fn access_page(ui: &AdminUi<'_>, view: &AccessView<'_>, audit_log: &Html) -> Html {
     let text = |words| ui.text(words);
     let tokens = view.tokens.list(now()).tokens;
 
@@ -177,23 +178,7 @@ fn show(ui: &AdminUi<'_>, view: &AccessView<'_>, audit_log: &Html) -> Html {
         @if let Some(fault) = fault_text(&view.fault) {
             div.errors #fault role="alert" { p { (text(fault)) } }
         }
-        @if let Some(NewTokenView { name, token, until, is_own }) = &view.made {
-            div.done #made role="status" {
-                p { "✓ " (text(words("Nyckeln har skapats för", "Token created for"))) " " strong { (name) } "." }
-                p { code { (token.reveal()) } }
-                @if let Some(until) = until { p { (text(msg::VALID_UNTIL)) " " (until) "." } }
-                @if *is_own {
-                    p { (text(msg::SAVE_OWN_TOKEN)) " " (ui.frame.absolute("/share").unwrap_or_default()) }
-                } @else {
-                    p {
-                        (text(words(
-                            "Kopiera den nu och lämna den så att ingen annan ser den. Den visas aldrig igen.",
-                            "Copy the token now and pass it on securely. It will not be shown again.",
-                        )))
-                    }
-                }
-            }
-        }
+        @if let Some(new_token) = &view.made { (new_token_notice(ui, new_token)) }
         @if matches!(view.user, Actor::Link(_)) { (own_token_form(ui, view.has_sign_on)) }
         section {
             h2 { (text(msg::TOKENS)) }
@@ -209,11 +194,33 @@ fn show(ui: &AdminUi<'_>, view: &AccessView<'_>, audit_log: &Html) -> Html {
                 }))
             }
         }
-        (form(ui, view.tokens.latest_expiry(view.user, now()).as_deref()))
+        (new_token_form(ui, view.tokens.latest_expiry(view.user, now()).as_deref()))
         (users::section(ui, &view.users, view.user, view.has_ended))
         (audit_log)
     };
-    ui.around(text(NAME), PATH, &main)
+    ui.in_layout(text(NAME), PATH, &main)
+}
+
+fn new_token_notice(ui: &AdminUi<'_>, new_token: &NewTokenView) -> Html {
+    let NewTokenView { name, token, until, is_own } = new_token;
+    let text = |words| ui.text(words);
+    html! {
+        div.done #made role="status" {
+            p { "✓ " (text(words("Nyckeln har skapats för", "Token created for"))) " " strong { (name) } "." }
+            p { code { (token.reveal()) } }
+            @if let Some(until) = until { p { (text(msg::VALID_UNTIL)) " " (until) "." } }
+            @if *is_own {
+                p { (text(msg::SAVE_OWN_TOKEN)) " " (ui.frame.absolute("/share").unwrap_or_default()) }
+            } @else {
+                p {
+                    (text(words(
+                        "Kopiera den nu och lämna den så att ingen annan ser den. Den visas aldrig igen.",
+                        "Copy the token now and pass it on securely. It will not be shown again.",
+                    )))
+                }
+            }
+        }
+    }
 }
 
 /// Returns the form with which the user of a one-time link creates a personal token.
@@ -237,10 +244,10 @@ fn own_token_form(ui: &AdminUi<'_>, has_sign_on: bool) -> Html {
 }
 
 fn role_name(ui: &AdminUi<'_>, role: Role) -> &'static str {
-    ui.text(means(role)).split(':').next().unwrap_or_default()
+    ui.text(role_description(role)).split(':').next().unwrap_or_default()
 }
 
-const fn means(role: Role) -> Words {
+const fn role_description(role: Role) -> Words {
     match role {
         Role::Read => words(
             "Läsare: se källor, länkar och driftläge",
@@ -276,7 +283,7 @@ fn fault_text(fault: &str) -> Option<Words> {
 }
 
 /// Returns the form that creates a token, which must expire by `latest_expiry` if there is one.
-fn form(ui: &AdminUi<'_>, latest_expiry: Option<&str>) -> Html {
+fn new_token_form(ui: &AdminUi<'_>, latest_expiry: Option<&str>) -> Html {
     let text = |words| ui.text(words);
     html! {
         section #add {
@@ -293,7 +300,7 @@ fn form(ui: &AdminUi<'_>, latest_expiry: Option<&str>) -> Html {
                     @for role in Role::ALL {
                         div.choice {
                             input id=(role) type="radio" name="role" value=(role) checked[role == Role::Publish];
-                            label for=(role) { (text(means(role))) }
+                            label for=(role) { (text(role_description(role))) }
                         }
                     }
                 }

@@ -13,7 +13,7 @@ use maud::{Html, html};
 
 use super::AdminUi;
 use super::auth::{SignedIn, Submitted};
-use super::layout::redirect;
+use super::layout::{redirect, redirect_to_fragment};
 use crate::components::time::moment;
 use crate::i18n::{files as msg, general};
 use crate::page::PageResult;
@@ -70,12 +70,12 @@ pub(super) async fn list(app: App, signed: SignedIn) -> Response {
     let done = signed.param("done");
     let id = signed.param("id");
     let publisher = app.publisher.clone();
-    let show = move |_: &_, ui: &AdminUi<'_>| {
+    let render = move |_: &_, ui: &AdminUi<'_>| {
         let mut groups = publisher.trashed_datasets()?;
         groups.retain(|(_, entries)| entries.len() > 1);
         Ok(page(ui, &publisher.trash()?.files, &groups, &done, &id))
     };
-    signed.show(app, show).await
+    signed.show(app, render).await
 }
 
 /// `groups` has the datasets that left with several files, and the ids of those.
@@ -87,7 +87,7 @@ fn page(
     id: &str,
 ) -> Html {
     // A failure is shown only at the entry that `id` names.
-    let failure = |entry_id: &str| if entry_id == id { done } else { "" };
+    let failure_at = |entry_id: &str| if entry_id == id { done } else { "" };
     let success = match done {
         "restored" => Some(RESTORED),
         "all-restored" => Some(ALL_RESTORED),
@@ -102,14 +102,14 @@ fn page(
         @for (dataset, ids) in groups {
             @let grouped: Vec<_> = ids.iter().filter_map(|id| files.iter().find(|file| file.id == *id)).collect();
             @let dataset = dataset.to_string();
-            (group(ui, &dataset, &grouped, failure(&dataset)))
+            (trashed_dataset(ui, &dataset, &grouped, failure_at(&dataset)))
         }
         @for file in files {
             @let is_grouped = groups.iter().any(|(_, ids)| ids.contains(&file.id));
-            (entry(ui, file, is_grouped, failure(&file.id)))
+            (trashed_file(ui, file, is_grouped, failure_at(&file.id)))
         }
     };
-    ui.around(ui.text(NAME), PATH, &main)
+    ui.in_layout(ui.text(NAME), PATH, &main)
 }
 
 fn reason(file: &TrashedFile) -> Words {
@@ -159,7 +159,7 @@ fn failure_message(ui: &AdminUi<'_>, failure: &str) -> Html {
 }
 
 /// Shows a dataset, with the one action that brings back all its files.
-fn group(ui: &AdminUi<'_>, dataset: &str, files: &[&TrashedFile], failure: &str) -> Html {
+fn trashed_dataset(ui: &AdminUi<'_>, dataset: &str, files: &[&TrashedFile], failure: &str) -> Html {
     let title = files.iter().find_map(|file| file.title.as_deref()).unwrap_or(dataset);
     let names: Vec<&str> = files.iter().filter_map(|file| file.name.as_deref()).collect();
     html! {
@@ -179,7 +179,7 @@ fn group(ui: &AdminUi<'_>, dataset: &str, files: &[&TrashedFile], failure: &str)
     }
 }
 
-fn entry(ui: &AdminUi<'_>, file: &TrashedFile, is_grouped: bool, failure: &str) -> Html {
+fn trashed_file(ui: &AdminUi<'_>, file: &TrashedFile, is_grouped: bool, failure: &str) -> Html {
     let name = file.name.as_deref().unwrap_or(ui.text(UNNAMED));
     let restore = if is_grouped { RESTORE_ONLY } else { RESTORE };
 
@@ -228,8 +228,8 @@ pub(super) async fn download(app: App, signed: SignedIn, request: Request) -> Pa
 /// Shares a file again, or all that left with a dataset.
 pub(super) async fn restore(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let language = signed.language();
-    let id = fields.one("id").to_owned();
-    let anyway = fields.one("anyway") == "yes";
+    let id = fields.value("id").to_owned();
+    let anyway = fields.value("anyway") == "yes";
     let request = RecoverRequest { dataset: None, name: None, anyway, language };
 
     let entry = id.clone();
@@ -251,8 +251,13 @@ pub(super) async fn restore(app: App, Submitted { signed, fields }: Submitted) -
     });
 
     match outcome.await? {
-        done @ ("restored" | "all-restored") => redirect(language, PATH, [("done", done)], ""),
-        done => redirect(language, PATH, [("done", done), ("id", &id)], &format!("file-{id}")),
+        done @ ("restored" | "all-restored") => redirect(language, PATH, [("done", done)]),
+        done => redirect_to_fragment(
+            language,
+            PATH,
+            [("done", done), ("id", &id)],
+            &format!("file-{id}"),
+        ),
     }
 }
 
@@ -261,6 +266,6 @@ pub(super) async fn delete(app: App, Submitted { signed, fields }: Submitted) ->
     if super::twin::must_ask(&app, &fields) {
         return Ok(super::twin::ask(app, signed, DELETE_PATH, fields).await);
     }
-    app.publisher.delete_trashed(Some(fields.one("id"))).await?;
-    redirect(signed.language(), PATH, [("done", "deleted")], "")
+    app.publisher.delete_trashed(Some(fields.value("id"))).await?;
+    redirect(signed.language(), PATH, [("done", "deleted")])
 }

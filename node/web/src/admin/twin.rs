@@ -42,7 +42,7 @@ pub(super) fn confirmation(ui: &AdminUi<'_>) -> Html {
 
 pub(super) async fn confirm(app: App, Submitted { signed, .. }: Submitted) -> PageResult {
     app.publisher.confirm_only_node().await?;
-    redirect(signed.language(), went_back::PATH, [], "")
+    redirect(signed.language(), went_back::PATH, [])
 }
 
 /// Returns whether a person must be asked before the removal in this form. A node that is held
@@ -50,7 +50,7 @@ pub(super) async fn confirm(app: App, Submitted { signed, .. }: Submitted) -> Pa
 pub(super) fn must_ask(app: &App, fields: &Fields) -> bool {
     let live = app.index.live();
     let status = live.borrow();
-    status.has_twin() && !status.is_held_for_twin() && fields.one(ANSWER) != "yes"
+    status.has_twin() && !status.is_held_for_twin() && fields.value(ANSWER) != "yes"
 }
 
 /// Shows the question, with a form that repeats the removal at `path`.
@@ -60,7 +60,7 @@ pub(super) async fn ask(
     path: &'static str,
     fields: Fields,
 ) -> Response {
-    let shown = signed.show(app, move |_, ui| {
+    let rendering = signed.show(app, move |_, ui| {
         let form = html! {
             @for (name, value) in fields.pairs().filter(|(name, _)| *name != "secret") {
                 input type="hidden" name=(name) value=(value);
@@ -72,7 +72,7 @@ pub(super) async fn ask(
             p.warning { (ui.text(CONSEQUENCE)) }
             (ui.form(path, &[(ANSWER, &"yes")], &form))
         };
-        Ok(ui.around(ui.text(QUESTION), "/share/datasets", &main))
+        Ok(ui.in_layout(ui.text(QUESTION), "/share/datasets", &main))
     });
-    shown.await
+    rendering.await
 }

@@ -29,14 +29,14 @@ const MORE: Words = words(
 /// The uploads that a session can go on with, each with the id of its draft, if it has one.
 pub(super) type OpenUploads = Vec<(String, String)>;
 
-pub(super) fn open_in(app: &App, signed: &SignedIn) -> OpenUploads {
-    let list = |workspace: &mut Workspace| {
+pub(super) fn open_uploads(app: &App, signed: &SignedIn) -> OpenUploads {
+    let list_uploads = |workspace: &mut Workspace| {
         let updates = workspace.files.iter().map(|(_, file)| ("", file));
         let all = updates.chain(workspace.drafts.files());
         all.filter_map(|(draft, file)| Some((file.upload()?.to_string(), draft.to_owned())))
             .collect()
     };
-    app.with_workspace(&signed.key, list).unwrap_or_default()
+    app.with_workspace(&signed.key, list_uploads).unwrap_or_default()
 }
 
 /// Returns the rows. Reads the disk.
@@ -87,9 +87,9 @@ pub(super) async fn finish(app: &App, upload: Option<&UploadId>) -> Result<(), A
 /// reviewing another.
 pub(super) async fn discard(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let language = signed.language();
-    let upload: UploadId = fields.one("upload").parse().map_err(|_| csrf_failure(language))?;
-    for (_, draft) in open_in(&app, &signed).iter().filter(|(open, _)| open == fields.one("upload"))
-    {
+    let upload: UploadId = fields.value("upload").parse().map_err(|_| csrf_failure(language))?;
+    let open = open_uploads(&app, &signed);
+    for (_, draft) in open.iter().filter(|(id, _)| id == fields.value("upload")) {
         app.with_workspace(&signed.key, |workspace| {
             workspace.drafts.forget(draft);
             workspace.files.retain(|(_, file)| file.upload() != Some(&upload));
@@ -97,5 +97,5 @@ pub(super) async fn discard(app: App, Submitted { signed, fields }: Submitted) -
         app.publisher.uploads().forget(&upload);
     }
     finish(&app, Some(&upload)).await?;
-    redirect(language, "/share", [], "")
+    redirect(language, "/share", [])
 }

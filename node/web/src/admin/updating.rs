@@ -14,7 +14,7 @@ use maud::{Html, html};
 
 use super::auth::{SignedIn, Submitted};
 use super::draft::find_draft;
-use super::files::{self, Chosen, gone, own_dataset, review_failed};
+use super::files::{self, UploadTarget, gone, own_dataset, review_failed};
 use super::waiting::{Placement, WaitingFile};
 use super::{AdminUi, Workspaces as _};
 use crate::page::PageResult;
@@ -83,7 +83,7 @@ pub(super) fn job_notice(
     jobs?.has_file(dataset, name).then_some(notice)
 }
 
-fn waiting(app: &App, signed: &SignedIn, draft: &str) -> PageResult<WaitingFile> {
+fn draft_file(app: &App, signed: &SignedIn, draft: &str) -> PageResult<WaitingFile> {
     find_draft(app, signed, draft)
         .and_then(|saved| saved.file)
         .ok_or_else(|| gone(signed.language()))
@@ -91,44 +91,46 @@ fn waiting(app: &App, signed: &SignedIn, draft: &str) -> PageResult<WaitingFile>
 
 pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
     let draft = signed.param("draft");
-    let file = waiting(&app, &signed, &draft)?;
+    let file = draft_file(&app, &signed, &draft)?;
     // The to-do list leads here with any file, so that nobody passes the question unasked.
-    let step = files::next_step(&app, Chosen::Draft(&draft), &file, true).await?;
+    let is_unplaced = true;
+    let step = files::next_step(&app, UploadTarget::Draft(&draft), &file, is_unplaced).await?;
     let (next_path, _) = &step;
     if *next_path != PATH {
         return files::redirect_to(signed.language(), &step);
     }
 
     let publisher = app.publisher.clone();
-    let stored = app.publisher.files().clone();
+    let file_store = app.publisher.files().clone();
     let jobs = app.jobs().ok();
-    let make = move |index: &Index, ui: &AdminUi<'_>| {
+    let render = move |index: &Index, ui: &AdminUi<'_>| {
         let upload = file.listed();
-        let (path, pairs) = files::first_step(index, Chosen::Draft(&draft), &file)?;
-        let as_new = ui.path_with(path, pairs.iter().map(|(name, value)| (*name, &**value)));
+        let (path, pairs) = files::first_step(index, UploadTarget::Draft(&draft), &file)?;
+        let new_dataset_url =
+            ui.path_with(path, pairs.iter().map(|(name, value)| (*name, &**value)));
 
         let main = html! {
             h1 { (ui.text(TITLE)) }
             p { (ui.text(LEAD)) }
-            p { (ui.text(NEW_FILE)) " " (facts(ui, &upload, Some(&file.read.contents.about))) }
-            @for similar in index.similar_files(&upload, &file.read.contents.about, &stored)? {
+            p { (ui.text(NEW_FILE)) " " (file_summary(ui, &upload, Some(&file.read.contents.about))) }
+            @for similar in index.similar_files(&upload, &file.read.contents.about, &file_store)? {
                 // Without it, only the period is missing.
-                @let contents = similar.file.newest().and_then(|newest| stored.contents(&newest.file).ok());
+                @let contents = similar.file.newest().and_then(|newest| file_store.contents(&newest.file).ok());
                 @let about = contents.as_ref().map(|read| &read.about);
                 @let rules = publisher.redactor().redaction_rules(similar.dataset, &similar.file.name)?;
                 @let notice = job_notice(jobs.as_ref(), &file, similar.dataset, &similar.file.name);
-                (choice(ui, &draft, &file, &similar, about, notice))
+                (update_choices(ui, &draft, &file, &similar, about, notice))
                 @if rules.are_in_force() { p.warning { (ui.text(IS_REDACTED)) } }
             }
-            p.buttons { a.button.second #as-new href=(as_new) { (ui.text(IS_NEW)) } }
+            p.buttons { a.button.second #as-new href=(new_dataset_url) { (ui.text(IS_NEW)) } }
         };
-        Ok::<_, ApiError>(ui.around(ui.text(TITLE), "/share/datasets", &main))
+        Ok::<_, ApiError>(ui.in_layout(ui.text(TITLE), "/share/datasets", &main))
     };
-    Ok(signed.show(app, make).await)
+    Ok(signed.show(app, render).await)
 }
 
 /// Shows a file's name, rows and period, by which the publisher tells a correction from a new month.
-fn facts(ui: &AdminUi<'_>, file: &DataFile, about: Option<&About>) -> Html {
+fn file_summary(ui: &AdminUi<'_>, file: &DataFile, about: Option<&About>) -> Html {
     let table = file.newest().and_then(|edition| edition.tables.first());
     html! {
         strong { (file.name) }
@@ -139,7 +141,7 @@ fn facts(ui: &AdminUi<'_>, file: &DataFile, about: Option<&About>) -> Html {
     }
 }
 
-fn choice(
+fn update_choices(
     ui: &AdminUi<'_>,
     draft: &str,
     file: &WaitingFile,
@@ -148,7 +150,7 @@ fn choice(
     notice: Option<Words>,
 ) -> Html {
     let (title, lang) = ui.frame.title(&similar.title);
-    let answer = |name: &str, value: &str, label, hint| {
+    let answer_button = |name: &str, value: &str, label, hint| {
         html! {
             li {
                 div { (ui.text(hint)) }
@@ -166,15 +168,15 @@ fn choice(
     html! {
         section.preview {
             h2 lang=[lang] { (title) }
-            p { (ui.text(PUBLISHED)) " " (facts(ui, &similar.file, about)) }
+            p { (ui.text(PUBLISHED)) " " (file_summary(ui, &similar.file, about)) }
             @if upload.has_table() && !similar.has_same_columns { p { (ui.text(OTHER_COLUMNS)) } }
             @if let Some(notice) = notice { p { strong { (ui.text(notice)) } } }
             (ui.form(PATH, &[("draft", &draft), ("dataset", &similar.dataset)], &html! {
                 ul.own {
-                    (answer("replaces", &similar.file.name, REPLACE, REPLACE_HINT))
+                    (answer_button("replaces", &similar.file.name, REPLACE, REPLACE_HINT))
                     @if !is_namesake {
-                        @if upload.has_table() { (answer("joins", &similar.file.name, ADD, ADD_HINT)) }
-                        (answer("separate", "yes", KEEP, KEEP_HINT))
+                        @if upload.has_table() { (answer_button("joins", &similar.file.name, ADD, ADD_HINT)) }
+                        (answer_button("separate", "yes", KEEP, KEEP_HINT))
                     }
                 }
             }))
@@ -186,10 +188,10 @@ fn choice(
 /// Moves the file from its draft to the chosen dataset, and leads to its review.
 pub(super) async fn choose(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let language = signed.language();
-    let dataset = fields.one("dataset");
-    let file = waiting(&app, &signed, fields.one("draft"))?;
+    let dataset = fields.value("dataset");
+    let file = draft_file(&app, &signed, fields.value("draft"))?;
     let id = own_dataset(&app, dataset, language).await?;
-    let placement = match (fields.one("replaces"), fields.one("joins")) {
+    let placement = match (fields.value("replaces"), fields.value("joins")) {
         ("", "") => Placement::Adds(fields.sent("separate").map(|_| Membership::Separate)),
         ("", other) => Placement::Adds(Some(Membership::PartOf(other.to_owned()))),
         (name, _) => Placement::Replaces(name.to_owned()),
@@ -197,6 +199,6 @@ pub(super) async fn choose(app: App, Submitted { signed, fields }: Submitted) ->
     let file = Box::pin(file.placed(&app, id, placement))
         .await
         .map_err(|error| review_failed(error, language))?;
-    app.with_workspace(&signed.key, |workspace| workspace.drafts.forget(fields.one("draft")));
-    files::show_review(&app, &signed, Chosen::Dataset(dataset), file).await
+    app.with_workspace(&signed.key, |workspace| workspace.drafts.forget(fields.value("draft")));
+    files::show_review(&app, &signed, UploadTarget::Dataset(dataset), file).await
 }

@@ -112,7 +112,7 @@ impl WaitingFile {
     pub(super) async fn from_upload(
         publisher: &Publisher,
         received: Received,
-        (name, about): (&str, Arrival),
+        (name, arrival): (&str, Arrival),
         dataset: Option<EntityId>,
         placement: Placement,
     ) -> Result<Self, PublishError> {
@@ -124,7 +124,7 @@ impl WaitingFile {
             is_paged: options.is_paged,
             series: options.series,
             ..
-        } = about.clone();
+        } = arrival.clone();
         options.file.replaces = placement.replaced();
 
         let plan = publisher.prepare(EditionSource::New(received), options).await?;
@@ -132,7 +132,7 @@ impl WaitingFile {
         let name = name.to_owned();
         blocking(move || {
             let upload = uploads.hold(plan.file.submitted())?;
-            let origin = Origin::Upload { upload, name, about: Box::new(about), dataset };
+            let origin = Origin::Upload { upload, name, about: Box::new(arrival), dataset };
             Self::new(origin, placement, None, plan)
         })
         .await
@@ -225,7 +225,8 @@ impl WaitingFile {
     pub(super) fn has_only_findings_of(&self, earlier: &Self) -> bool {
         let seen = &earlier.read.contents.findings;
         let mut findings = self.read.contents.findings.iter();
-        findings.all(|finding| seen.iter().any(|it| it.message == finding.message))
+        findings
+            .all(|finding| seen.iter().any(|seen_finding| seen_finding.message == finding.message))
             && self.concerns.iter().all(|concern| earlier.concerns.contains(concern))
     }
 
@@ -269,13 +270,13 @@ impl WaitingFile {
         let read = self.schemas.get(table)?;
         let mut schema = read.clone();
         if !is_misfit(read) {
-            let stated = self
+            let own_correction = self
                 .corrections
                 .iter()
                 .flatten()
                 .find(|correction| correction.source == read.source);
-            if let Some(stated) = stated {
-                schema.dialect = stated.dialect.clone();
+            if let Some(own_correction) = own_correction {
+                schema.dialect = own_correction.dialect.clone();
             } else if read.status != Status::Confirmed && self.read.contents.schema.is_some() {
                 schema.dialect = Dialect::default();
                 schema.dialect.range.clone_from(&read.dialect.range);
@@ -347,28 +348,34 @@ impl WaitingFile {
     }
 
     /// Adapts a schema that may describe the redacted file, so that it holds when columns return.
-    fn fit_to_original(&self, schema: &mut TableSchema, originals: &[SourceTable], is_whole: bool) {
-        let named = originals.iter().find(|table| table.name == schema.source);
-        let only = if originals.len() == 1 { originals.first() } else { None };
-        let original = named.or(only);
+    fn fit_to_original(
+        &self,
+        schema: &mut TableSchema,
+        originals: &[SourceTable],
+        has_no_rules: bool,
+    ) {
+        let by_name = originals.iter().find(|table| table.name == schema.source);
+        let sole_table = if originals.len() == 1 { originals.first() } else { None };
+        let original = by_name.or(sole_table);
         let headers =
             if schema.columns.is_empty() { None } else { original.map(|table| &table.columns) };
 
-        let stated = SourceTable::from_schema(schema).columns;
+        // The columns that the redaction has dropped return at their original positions.
+        let stated_headers = SourceTable::from_schema(schema).columns;
         for (place, header) in headers.into_iter().flatten().enumerate() {
-            if !stated.contains(header) {
+            if !stated_headers.contains(header) {
                 let mut column = ColumnSchema::default();
                 column.name.clone_from(header);
                 schema.columns.insert(place.min(schema.columns.len()), column);
             }
         }
 
-        if is_whole {
+        if has_no_rules {
             schema.warnings.clear();
-            let mut redacted = self.schemas.iter();
-            if redacted
-                .any(|table| table.source == schema.source && table.dialect == schema.dialect)
-            {
+            let has_redacted_dialect = self.schemas.iter().any(|redacted| {
+                redacted.source == schema.source && redacted.dialect == schema.dialect
+            });
+            if has_redacted_dialect {
                 schema.dialect = Dialect::default();
             }
             if let Some(original) = original {
@@ -404,7 +411,7 @@ impl WaitingFile {
         language: Language,
     ) -> Result<(), PublishError> {
         if let (Origin::Shared(_), Some(schemas)) = (&self.origin, &self.corrections) {
-            let options = self.options(Some(schemas.clone()), language);
+            let options = self.edition_options(Some(schemas.clone()), language);
             let plan = self.prepare(publisher, options).await?;
             if plan.file.edition.file != self.read.edition.file {
                 return Err(PublishError::Dataset {
@@ -439,7 +446,7 @@ impl WaitingFile {
         }
         self.placement = placement;
 
-        let mut options = self.options(self.corrections.clone(), Language::English);
+        let mut options = self.edition_options(self.corrections.clone(), Language::English);
         options.name = self.name_among(app, target, &files);
         self.unconverted_name = None;
         self.read_by(&app.publisher, options).await
@@ -473,19 +480,9 @@ impl WaitingFile {
         anyway: bool,
         language: Language,
     ) -> Result<Acceptance, PublishError> {
-        let schemas = self.schemas.first().map(|read| {
-            let mut main = read.clone();
-            main.status = Status::Confirmed;
-            // A chosen chart that cannot be drawn was not shown, and so is not confirmed.
-            if self.chart.is_none() && matches!(main.chart, ChartChoice::Chosen(_)) {
-                main.chart = ChartChoice::None;
-            }
-            let others =
-                self.schemas.iter().skip(1).map(|other| self.confirmed_if_corrected(other));
-            [main].into_iter().chain(others).collect::<Vec<_>>()
-        });
+        let schemas = self.confirmed_schemas();
 
-        let mut options = self.options(schemas.clone(), language);
+        let mut options = self.edition_options(schemas.clone(), language);
         options.anyway = anyway;
         // A draft names its specifications in its description.
         if options.dataset.is_some() {
@@ -495,55 +492,76 @@ impl WaitingFile {
 
         let is_superseded = plan.replaced_edition() != self.replaced_edition
             && plan.replaced_edition() != Some(self.read.edition.file);
-        if !is_superseded
+        let is_as_reviewed = !is_superseded
             && self.looks_like(&plan.file)
-            && plan.concerns().iter().all(|concern| self.concerns.contains(concern))
-        {
-            let plan = if self.upload().is_none() && self.is_corrected && !self.is_corrected_alone {
-                Box::pin(publisher.correct_other_parts(plan)).await?
-            } else {
-                plan
-            };
-            return Ok(Acceptance::Ready(Box::new(plan)));
+            && plan.concerns().iter().all(|concern| self.concerns.contains(concern));
+        if !is_as_reviewed {
+            return Ok(Acceptance::Changed(Box::new(self.with_new_reading(plan, schemas).await?)));
         }
-        Ok(Acceptance::Changed(Box::new(self.reviewing(plan, schemas).await?)))
+
+        let corrects_whole_table =
+            self.upload().is_none() && self.is_corrected && !self.is_corrected_alone;
+        let plan = if corrects_whole_table {
+            Box::pin(publisher.correct_other_parts(plan)).await?
+        } else {
+            plan
+        };
+        Ok(Acceptance::Ready(Box::new(plan)))
+    }
+
+    /// Returns the schemas that confirm what was shown, or `None` if the file has no table.
+    fn confirmed_schemas(&self) -> Option<Vec<TableSchema>> {
+        let (main, others) = self.schemas.split_first()?;
+        let mut main = main.clone();
+        main.status = Status::Confirmed;
+        // A chosen chart that cannot be drawn was not shown, and so is not confirmed.
+        if self.chart.is_none() && matches!(main.chart, ChartChoice::Chosen(_)) {
+            main.chart = ChartChoice::None;
+        }
+        let others = others.iter().map(|other| self.confirmed_if_corrected(other));
+        Some([main].into_iter().chain(others).collect())
     }
 
     /// Returns whether `read` has the same file, first rows and chart as the file under review.
     fn looks_like(&self, read: &ReadFile) -> bool {
-        let rows = |read: &ReadFile| {
+        let hash_and_first_rows = |read: &ReadFile| {
             let main = read.edition.tables.first();
             (read.edition.file, main.map(|table| (table.rows, table.first_rows.clone())))
         };
         // A signed chart does not say which of its sums are incomplete.
-        let marks = |chart: &Chart| {
+        let labels_and_values = |chart: &Chart| {
             let lines = chart.series.iter().map(|line| (line.name.clone(), line.values.clone()));
             (chart.labels.clone(), lines.collect::<Vec<_>>())
         };
-        rows(read) == rows(&self.read)
+        hash_and_first_rows(read) == hash_and_first_rows(&self.read)
             && read.contents.schema.as_ref().is_none_or(|signed| {
                 !signed.tables.iter().any(is_misfit)
-                    && signed.chart.as_ref().map(marks) == self.chart.as_ref().map(marks)
+                    && signed.chart.as_ref().map(labels_and_values)
+                        == self.chart.as_ref().map(labels_and_values)
             })
     }
 
     /// Returns the review of a new reading of the same file, with the publisher's choices carried
     /// over.
-    async fn reviewing(
+    async fn with_new_reading(
         &self,
-        read: EditionPlan,
+        plan: EditionPlan,
         corrections: Option<Vec<TableSchema>>,
     ) -> Result<Self, PublishError> {
         let origin = self.origin.clone();
         let placement = self.placement.clone();
-        let file = blocking(move || Self::new(origin, placement, corrections, read)).await?;
+        let file = blocking(move || Self::new(origin, placement, corrections, plan)).await?;
         let rules = file.rules().to_vec();
         let redaction = self.redaction.as_ref().map(|_| file.read.reviewed_under(rules));
         let Self { is_corrected, joins, unconverted_name, is_corrected_alone, .. } = self.clone();
         Ok(Self { redaction, is_corrected, joins, unconverted_name, is_corrected_alone, ..file })
     }
 
-    fn options(&self, schemas: Option<Vec<TableSchema>>, language: Language) -> EditionOptions {
+    fn edition_options(
+        &self,
+        schemas: Option<Vec<TableSchema>>,
+        language: Language,
+    ) -> EditionOptions {
         let (dataset, Arrival { media_type, declared, is_paged, series, schema_from, .. }) =
             match &self.origin {
                 Origin::Shared(dataset) => (Some(*dataset), Arrival::default()),
@@ -575,7 +593,7 @@ impl WaitingFile {
         publisher: &Publisher,
         schemas: Option<Vec<TableSchema>>,
     ) -> Result<Self, PublishError> {
-        let mut options = self.options(schemas, Language::English);
+        let mut options = self.edition_options(schemas, Language::English);
         options.name = self.unconverted_name.clone().unwrap_or(options.name);
         self.read_by(publisher, options).await
     }
@@ -603,7 +621,7 @@ impl WaitingFile {
                 unconverted_name = Some(options.name);
             }
         }
-        Ok(Self { unconverted_name, ..self.reviewing(plan, schemas).await? })
+        Ok(Self { unconverted_name, ..self.with_new_reading(plan, schemas).await? })
     }
 
     async fn prepare(

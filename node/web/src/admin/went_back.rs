@@ -26,12 +26,12 @@ const CONTINUE: Words = words("Låt webbplatsen fortsätta", "Let the node conti
 const ACCEPT_LOSS: Words = words("Fortsätt utan dem", "Continue without them");
 
 pub(super) async fn page(app: App, signed: SignedIn) -> Response {
-    let data = app.reporter().folder.path().map(ToOwned::to_owned);
+    let data_folder = app.reporter().folder.path().map(ToOwned::to_owned);
     let index = app.index.clone();
-    let shown = signed.show(app, move |_, ui| {
-        let stored = data.as_deref().map(WentBack::read).transpose();
-        let flag = stored.map_err(|error| ApiError::internal(&error))?.unwrap_or_default();
-        let [cause, remedy] = describe(&flag, ui.language());
+    let rendering = signed.show(app, move |_, ui| {
+        let stored = data_folder.as_deref().map(WentBack::read).transpose();
+        let went_back = stored.map_err(|error| ApiError::internal(&error))?.unwrap_or_default();
+        let [cause, remedy] = describe(&went_back, ui.language());
         let silence = describe_silence(&index, ui.language());
         let is_held_for_twin = index.live().borrow().is_held_for_twin();
 
@@ -45,7 +45,7 @@ pub(super) async fn page(app: App, signed: SignedIn) -> Response {
                 @let button = html! { p { button.button { (ui.text(ACCEPT_LOSS)) } } };
                 (ui.form(PATH, &[("accept_loss", &"yes")], &button))
             }
-            @if flag.since.is_some() {
+            @if went_back.since.is_some() {
                 p { (cause) }
                 p { (before_commands(&remedy)) "." }
                 p.actions { (link(jobs::PATH, SEE_JOBS)) (link(sources::PATH, SEE_SOURCES)) }
@@ -53,15 +53,15 @@ pub(super) async fn page(app: App, signed: SignedIn) -> Response {
             } @else if silence.is_none() && !is_held_for_twin {
                 (ui.success(NOTHING_WAITS))
             }
-            @if !flag.disabled_tokens.is_empty() { p { (link(tokens::PATH, SEE_TOKENS)) } }
+            @if !went_back.disabled_tokens.is_empty() { p { (link(tokens::PATH, SEE_TOKENS)) } }
         };
-        Ok(ui.around(ui.text(TITLE), "/share/health", &main))
+        Ok(ui.in_layout(ui.text(TITLE), "/share/health", &main))
     });
-    shown.await
+    rendering.await
 }
 
 pub(super) async fn resume(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
-    let accepts_loss = fields.one("accept_loss") == "yes";
+    let accepts_loss = fields.value("accept_loss") == "yes";
     run_blocking(move || {
         if accepts_loss {
             // The node may have restarted since the page was shown, which then shows its new state.
@@ -70,5 +70,5 @@ pub(super) async fn resume(app: App, Submitted { signed, fields }: Submitted) ->
         resume::resume(&app.reporter()).map_err(|error| ApiError::internal(&error))
     })
     .await?;
-    redirect(signed.language(), PATH, [], "")
+    redirect(signed.language(), PATH, [])
 }

@@ -9,7 +9,7 @@ use dela_tables::{
 use super::drill::Drill;
 use crate::i18n::language::Language;
 use crate::i18n::{general, groups as msg};
-use crate::public::table::cut;
+use crate::public::table::truncate;
 
 pub(crate) const fn function_name(function: Function) -> Words {
     match function {
@@ -37,8 +37,9 @@ pub(crate) fn name(language: Language, table: &OpenTable, aggregate: &Aggregate)
     if aggregate.column.is_empty() {
         return general::NUMBER_OF_ROWS.text(language).to_owned();
     }
-    let title =
-        |key: &str| cut(table.field(key).and_then(|field| field.column().title()).unwrap_or(key));
+    let title = |key: &str| {
+        truncate(table.field(key).and_then(|field| field.column().title()).unwrap_or(key))
+    };
     if let Some(divisor) = &aggregate.divisor {
         return format!("{} per {}", title(&aggregate.column), title(divisor));
     }
@@ -58,7 +59,7 @@ pub(crate) fn with_name(
     request: &Request,
     filter: Filter,
 ) -> Filter {
-    match request.aggregates.iter().find(|one| one.key() == filter.column) {
+    match request.aggregates.iter().find(|aggregate| aggregate.key() == filter.column) {
         Some(aggregate) => Filter { column: name(language, table, aggregate), ..filter },
         None => filter,
     }

@@ -85,10 +85,12 @@ impl Spacing<'_> {
     /// Returns how far from the left a place is, from 0 to 1.
     pub(super) fn at(&self, place: usize) -> f64 {
         match self {
-            Self::Even(places) => part(place, places.saturating_sub(1)),
+            Self::Even(places) => ratio(place, places.saturating_sub(1)),
             Self::Irregular { positions, .. } => {
-                let position = |found: Option<&u32>| found.map_or(0, |one| *one as usize);
-                part(position(positions.get(place)), position(positions.last()))
+                let position = |position_at: Option<&u32>| {
+                    position_at.map_or(0, |position| *position as usize)
+                };
+                ratio(position(positions.get(place)), position(positions.last()))
             }
         }
     }
@@ -106,7 +108,7 @@ impl Spacing<'_> {
     pub(super) fn breaks_before(&self, place: usize) -> bool {
         let Self::Irregular { positions, has_sums: true, .. } = self else { return false };
         let before = place.checked_sub(1).and_then(|before| positions.get(before));
-        before.zip(positions.get(place)).is_some_and(|(before, own)| own - before > 1)
+        before.zip(positions.get(place)).is_some_and(|(before, current)| current - before > 1)
     }
 }
 
@@ -117,10 +119,30 @@ pub(super) struct Paths {
     pub(super) dots: String,
 }
 
+impl Paths {
+    /// Joins the points between gaps, which are `None`. A point between two gaps always gets a dot.
+    fn through(points: &[Option<(f64, f64)>], has_dots: bool) -> Self {
+        let mut paths = Self { line: String::new(), dots: String::new() };
+        for run in points.split(Option::is_none) {
+            for (index, (x, y)) in run.iter().flatten().enumerate() {
+                if run.len() > 1 {
+                    let command = if index == 0 { 'M' } else { 'L' };
+                    write!(paths.line, "{command}{x:.0} {y:.0}").ok();
+                }
+                if run.len() == 1 || has_dots {
+                    // A segment of zero length is drawn as a dot by its round line caps.
+                    write!(paths.dots, "M{x:.0} {y:.0}h0").ok();
+                }
+            }
+        }
+        paths
+    }
+}
+
 impl Chart<'_> {
     /// Draws the values as lines, above zero.
     pub(crate) fn lines(&self) -> Html {
-        self.draw_lines(&self.ticks_above(0.0), &Spacing::Even(self.places()), &html! {})
+        self.draw_lines(&self.ticks_above(0.0), &Spacing::Even(self.place_count()), &html! {})
     }
 
     /// Draws the values as lines, with `details` in the caption. The axis starts above zero if the
@@ -140,7 +162,8 @@ impl Chart<'_> {
     }
 
     fn extent(&self) -> (f64, f64) {
-        let values = || self.series.iter().flat_map(|one| one.values.iter().copied().flatten());
+        let values =
+            || self.series.iter().flat_map(|series| series.values.iter().copied().flatten());
         (values().fold(f64::INFINITY, f64::min), values().fold(f64::NEG_INFINITY, f64::max))
     }
 
@@ -150,19 +173,22 @@ impl Chart<'_> {
     }
 
     fn draw_lines(&self, ticks: &Ticks, spacing: &Spacing<'_>, details: &Html) -> Html {
-        let drawn = self.paths(spacing, |at, value| (WIDTH * at, ticks.height(value)));
-        let ends = if self.series.len() > 1 { self.ends(ticks) } else { Vec::new() };
-        self.figure("lines", ticks, &drawn, &ends, details, |place| spacing.at(place))
+        let paths = self.paths(spacing, |at, value| (WIDTH * at, ticks.height(value)));
+        let name_heights =
+            if self.series.len() > 1 { self.line_name_heights(ticks) } else { Vec::new() };
+        self.figure("lines", ticks, &paths, &name_heights, details, |place| spacing.at(place))
     }
 
-    /// Returns the paths of each line. `point` converts a distance from the left and a value to
-    /// coordinates. A value between two gaps gets a dot, as does each value of an irregular line.
+    /// Returns the paths of each line. `to_coordinates` converts a distance from the left and a
+    /// value to coordinates. A value between two gaps gets a dot, as does each value of an
+    /// irregular line.
     pub(super) fn paths(
         &self,
         spacing: &Spacing<'_>,
-        point: impl Fn(f64, f64) -> (f64, f64),
+        to_coordinates: impl Fn(f64, f64) -> (f64, f64),
     ) -> Vec<Paths> {
-        let paths = self.series.iter().enumerate().map(|(index, series)| {
+        let mut all_paths = Vec::new();
+        for (index, series) in self.series.iter().enumerate() {
             // `None` marks a gap in the line.
             let mut points = Vec::new();
             for (place, value) in series.values.iter().enumerate() {
@@ -170,112 +196,110 @@ impl Chart<'_> {
                     points.push(None);
                 }
                 if value.is_some() || spacing.breaks(index, place) {
-                    points.push(value.map(|value| point(spacing.at(place), value)));
+                    points.push(value.map(|value| to_coordinates(spacing.at(place), value)));
                 }
             }
 
             let has_dots = matches!(spacing, Spacing::Irregular { .. }) && points.len() <= DOTS_MAX;
-            let mut paths = Paths { line: String::new(), dots: String::new() };
-            for run in points.split(Option::is_none) {
-                for (step, (x, y)) in run.iter().flatten().enumerate() {
-                    if run.len() > 1 {
-                        let command = if step == 0 { 'M' } else { 'L' };
-                        write!(paths.line, "{command}{x:.0} {y:.0}").ok();
-                    }
-                    if run.len() == 1 || has_dots {
-                        // A segment of zero length is drawn as a dot by its round line caps.
-                        write!(paths.dots, "M{x:.0} {y:.0}h0").ok();
-                    }
-                }
-            }
-            paths
-        });
-        paths.collect()
+            all_paths.push(Paths::through(&points, has_dots));
+        }
+        all_paths
     }
 
-    /// Returns the marks that fit an axis of `width` ems without touching, each with its distance
-    /// from the left. The last mark is always among them.
+    /// Returns the marks that fit an axis of `axis_ems` ems without touching, each with its
+    /// distance from the left. The last mark is always among them.
     pub(super) fn fitting_marks(
         &self,
-        width: f64,
-        across: impl Fn(usize) -> f64,
+        axis_ems: f64,
+        x_of_place: impl Fn(usize) -> f64,
     ) -> Vec<(f64, &str)> {
         let longest = self.marks.iter().map(|(_, label)| label.chars().count()).max();
-        let label = part(longest.unwrap_or_default(), 1) * CHAR_EMS / width;
-        let mut kept: Vec<(f64, &str)> = Vec::new();
+        let label_width = ratio(longest.unwrap_or_default(), 1) * CHAR_EMS / axis_ems;
+        let mut fitting: Vec<(f64, &str)> = Vec::new();
         for (place, text) in self.marks.iter().rev() {
-            let at = across(*place);
+            let x = x_of_place(*place);
             // A label at an end lies wholly inside the axis. Leaving room for one everywhere keeps
             // the labels evenly apart.
-            let fits = kept.last().is_none_or(|(next, _)| {
-                let are_ends = anchor(at) == "start" && anchor(*next) == "end";
-                next - at >= label * if are_ends { 2.0 } else { 1.5 } + 0.5 / width
+            let fits = fitting.last().is_none_or(|(next_x, _)| {
+                let are_ends = anchor(x) == "start" && anchor(*next_x) == "end";
+                let labels_apart = if are_ends { 2.0 } else { 1.5 };
+                next_x - x >= label_width * labels_apart + 0.5 / axis_ems
             });
             if fits {
-                kept.push((at, text));
+                fitting.push((x, text));
             }
         }
-        kept
+        fitting
     }
 
     /// Returns the vertical position of each line's label: where the line ends, moved apart if
     /// labels would overlap.
-    fn ends(&self, ticks: &Ticks) -> Vec<(usize, f64)> {
-        let last = |series: &Series<'_>| series.values.iter().rev().copied().flatten().next();
-        let ends = self.series.iter().enumerate();
-        let mut ends: Vec<(usize, f64)> =
-            ends.filter_map(|(index, line)| Some((index, ticks.height(last(line)?)))).collect();
-        ends.sort_by(|(_, one), (_, other)| one.total_cmp(other));
+    fn line_name_heights(&self, ticks: &Ticks) -> Vec<(usize, f64)> {
+        let mut heights = Vec::new();
+        for (index, series) in self.series.iter().enumerate() {
+            if let Some(last_value) = series.values.iter().rev().flatten().next() {
+                heights.push((index, ticks.height(*last_value)));
+            }
+        }
+        heights.sort_by(|(_, one), (_, other)| one.total_cmp(other));
 
-        let mut free = f64::NEG_INFINITY;
-        for (_, height) in &mut ends {
-            *height = height.max(free);
-            free = *height + NAME_HEIGHT;
+        // Names that overlap are pushed down, and then back up if they have left the drawing.
+        let mut height_min = f64::NEG_INFINITY;
+        for (_, height) in &mut heights {
+            *height = height.max(height_min);
+            height_min = *height + NAME_HEIGHT;
         }
 
-        let mut free = HEIGHT;
-        for (_, height) in ends.iter_mut().rev() {
-            *height = height.min(free);
-            free = *height - NAME_HEIGHT;
+        let mut height_max = HEIGHT;
+        for (_, height) in heights.iter_mut().rev() {
+            *height = height.min(height_max);
+            height_max = *height - NAME_HEIGHT;
         }
-        ends
+        heights
     }
 
     /// Draws the first two series as stacked columns. A third series is drawn below the baseline.
     pub(crate) fn columns(&self) -> Html {
-        let places = self.places().max(1);
+        const BOTTOM: usize = 0;
+        const STACKED: usize = 1;
+        const BELOW_BASELINE: usize = 2;
+
+        let places = self.place_count().max(1);
         let value = |series: usize, place: usize| {
             let series = self.series.get(series)?;
             series.values.get(place).copied().flatten().filter(|value| *value > 0.0)
         };
-        let top = |place| value(0, place).unwrap_or(0.0) + value(1, place).unwrap_or(0.0);
-        let highest = (0..places).map(top).fold(0.0, f64::max);
-        let lowest = (0..places).filter_map(|place| value(2, place)).fold(0.0, f64::max);
-        let ticks = Ticks::around(-lowest, highest, true);
+        let stack_top =
+            |place| value(BOTTOM, place).unwrap_or(0.0) + value(STACKED, place).unwrap_or(0.0);
+        let highest = (0..places).map(stack_top).fold(0.0, f64::max);
+        let lowest =
+            (0..places).filter_map(|place| value(BELOW_BASELINE, place)).fold(0.0, f64::max);
+        let is_whole = true;
+        let ticks = Ticks::around(-lowest, highest, is_whole);
 
-        let drawn = (0..self.series.len()).map(|series| {
+        let paths = (0..self.series.len()).map(|series| {
             let mut path = String::new();
             for place in 0..places {
                 let Some(value) = value(series, place) else { continue };
-                let from = if series == 1 { top(place) - value } else { 0.0 };
-                let to = if series == 2 { -value } else { from + value };
+                let from = if series == STACKED { stack_top(place) - value } else { 0.0 };
+                let to = if series == BELOW_BASELINE { -value } else { from + value };
                 // A column fills 76% of its slot, which leaves 12% free on each side.
-                let x = WIDTH * (part(place, places) + 0.12 * part(1, places));
+                let x = WIDTH * (ratio(place, places) + 0.12 * ratio(1, places));
                 let y = ticks.height(from);
-                let width = WIDTH * 0.76 * part(1, places);
+                let width = WIDTH * 0.76 * ratio(1, places);
                 let height = ticks.height(to) - y;
                 write!(path, "M{x:.0} {y:.0}v{height:.0}h{width:.0}v{:.0}z", -height).ok();
             }
             Paths { line: path, dots: String::new() }
         });
-        let drawn: Vec<Paths> = drawn.collect();
+        let paths: Vec<Paths> = paths.collect();
 
-        self.figure("columns", &ticks, &drawn, &[], &html! {}, |place| {
-            part(place, places) + part(1, places) / 2.0
+        self.figure("columns", &ticks, &paths, &[], &html! {}, |place| {
+            ratio(place, places) + ratio(1, places) / 2.0
         })
     }
 
-    fn places(&self) -> usize {
+    fn place_count(&self) -> usize {
         self.series.iter().map(|series| series.values.len()).max().unwrap_or_default()
     }
 
@@ -284,91 +308,108 @@ impl Chart<'_> {
         values.all(|value| value.fract() == 0.0)
     }
 
-    /// Adds the caption, legend and axes to the paths. `across` returns the horizontal position of
-    /// an index, from 0 to 1.
+    /// Adds the caption, legend and axes to the paths. `x_of_place` returns the horizontal position
+    /// of an index, from 0 to 1.
     fn figure(
         &self,
         class: &str,
         ticks: &Ticks,
-        drawn: &[Paths],
-        ends: &[(usize, f64)],
+        series_paths: &[Paths],
+        name_heights: &[(usize, f64)],
         details: &Html,
-        across: impl Fn(usize) -> f64,
+        x_of_place: impl Fn(usize) -> f64,
     ) -> Html {
-        let name = |part: &str| format!("{}-{part}", self.id);
+        let element_id = |part: &str| format!("{}-{part}", self.id);
         // Columns below the baseline also show positive counts.
         let axis_value = |value: f64| if class == "columns" { value.abs() } else { value };
         let class = format!("drawing {class}");
 
-        let mut rules = String::new();
-        for value in ticks.places() {
-            write!(rules, "M0 {:.0}h{WIDTH}", ticks.height(value)).ok();
+        let mut grid_lines = String::new();
+        for value in ticks.grid_values() {
+            write!(grid_lines, "M0 {:.0}h{WIDTH}", ticks.height(value)).ok();
         }
 
-        let series_class = |index: usize| format!("s{}", index + 1);
         html! {
             figure.chart {
                 figcaption { (self.title) (details) }
                 @if self.series.len() > 1 {
                     // On wide screens, the labels are at the ends of the lines instead.
-                    ul.legend.narrow[!ends.is_empty()] {
-                        @for (index, series) in self.series.iter().enumerate() {
-                            li {
-                                svg class={ "sample " (class) } viewBox="0 0 32 12" aria-hidden="true" {
-                                    path class=(series_class(index)) d=(if class.ends_with("lines") { "M1 6h30" } else { "M2 1h28v10h-28z" }) {}
-                                }
-                                (series.label)
-                            }
-                        }
-                    }
+                    (self.legend(&class, !name_heights.is_empty()))
                 }
                 div.plot {
                     div.up aria-hidden="true" {
-                        @for value in ticks.places().rev() { span { (ticks.label(self.language, axis_value(value))) } }
+                        @for value in ticks.grid_values().rev() { span { (ticks.label(self.language, axis_value(value))) } }
                     }
-                    svg class=(class) role="img" aria-labelledby=(name("title")) aria-describedby=(name("said"))
+                    svg class=(class) role="img" aria-labelledby=(element_id("title")) aria-describedby=(element_id("said"))
                         viewBox=(format!("0 0 {WIDTH} {HEIGHT}")) preserveAspectRatio="none" {
-                        title id=(name("title")) { (self.title) }
-                        desc id=(name("said")) { (self.description) }
-                        path.rule d=(rules) {}
+                        title id=(element_id("title")) { (self.title) }
+                        desc id=(element_id("said")) { (self.description) }
+                        path.rule d=(grid_lines) {}
                         @if ticks.lowest <= 0.0 { path.ground d=(format!("M0 {:.0}h{WIDTH}", ticks.height(0.0))) {} }
-                        @for (index, paths) in drawn.iter().enumerate() {
+                        @for (index, paths) in series_paths.iter().enumerate() {
                             path class=(series_class(index)) d=(paths.line) {}
                             @if !paths.dots.is_empty() { path class={ (series_class(index)) " dots" } d=(paths.dots) {} }
                         }
                     }
-                    @if !ends.is_empty() {
-                        @let longest = self.series.iter().map(|series| brief(series.label).chars().count()).max();
-                        svg.ends.long[longest > Some(NAME_CHARS)] aria-hidden="true" {
-                            @for (index, height) in ends {
-                                @if let Some(series) = self.series.get(*index) {
-                                    text class=(series_class(*index)) y=(format!("{:.1}%", height * 100.0 / HEIGHT)) dy="0.35em" {
-                                        (brief(series.label))
-                                    }
-                                }
-                            }
+                    @if !name_heights.is_empty() { (self.line_names(name_heights)) }
+                    (self.axis_labels(&x_of_place))
+                }
+            }
+        }
+    }
+
+    fn legend(&self, class: &str, is_for_narrow_screens: bool) -> Html {
+        let sample_path = if class.ends_with("lines") { "M1 6h30" } else { "M2 1h28v10h-28z" };
+        html! {
+            ul.legend.narrow[is_for_narrow_screens] {
+                @for (index, series) in self.series.iter().enumerate() {
+                    li {
+                        svg class={ "sample " (class) } viewBox="0 0 32 12" aria-hidden="true" {
+                            path class=(series_class(index)) d=(sample_path) {}
+                        }
+                        (series.label)
+                    }
+                }
+            }
+        }
+    }
+
+    /// Draws the name of each line at its end. `heights` pairs the index of a series with a height.
+    fn line_names(&self, heights: &[(usize, f64)]) -> Html {
+        let name_chars = |series: &Series<'_>| shorten_line_name(series.label).chars().count();
+        let has_long_name = self.series.iter().any(|series| name_chars(series) > NAME_CHARS);
+        html! {
+            svg.ends.long[has_long_name] aria-hidden="true" {
+                @for (index, height) in heights {
+                    @if let Some(series) = self.series.get(*index) {
+                        @let y = format!("{:.1}%", height * 100.0 / HEIGHT);
+                        text class=(series_class(*index)) y=(y) dy="0.35em" {
+                            (shorten_line_name(series.label))
                         }
                     }
-                    (self.axis_labels(&across))
                 }
             }
         }
     }
 
     /// Returns one set of labels for each width. The style sheet shows the set that fits.
-    fn axis_labels(&self, across: &impl Fn(usize) -> f64) -> Html {
+    fn axis_labels(&self, x_of_place: &impl Fn(usize) -> f64) -> Html {
         html! {
             div.across aria-hidden="true" {
                 @for width in LABEL_WIDTHS {
                     svg class=(format!("from-{width}")) {
-                        @for (at, label) in self.fitting_marks(width, across) {
-                            text x=(format!("{:.1}%", at * 100.0)) y="1.1em" text-anchor=(anchor(at)) { (label) }
+                        @for (x, label) in self.fitting_marks(width, x_of_place) {
+                            text x=(format!("{:.1}%", x * 100.0)) y="1.1em" text-anchor=(anchor(x)) { (label) }
                         }
                     }
                 }
             }
         }
     }
+}
+
+fn series_class(index: usize) -> String {
+    format!("s{}", index + 1)
 }
 
 /// Returns the `text-anchor` of a label at a distance from the left, from 0 to 1.
@@ -381,13 +422,13 @@ pub(super) fn anchor(at: f64) -> &'static str {
 }
 
 /// Returns a name, or as much of it as fits beside a line.
-fn brief(name: &str) -> String {
+fn shorten_line_name(name: &str) -> String {
     shorten_trimmed(name, NAME_CHARS_MAX)
 }
 
 /// Returns a part of a whole; both are counts of places.
 #[expect(clippy::cast_precision_loss, reason = "a chart has some hundred places")]
-fn part(part: usize, whole: usize) -> f64 {
+fn ratio(part: usize, whole: usize) -> f64 {
     part as f64 / whole.max(1) as f64
 }
 
@@ -399,9 +440,9 @@ pub(crate) fn marks(labels: &[String]) -> Vec<Mark> {
 /// Keeps the last mark, and as many before it as fit, evenly apart.
 pub(crate) fn thinned(marks: Vec<Mark>) -> Vec<Mark> {
     let count = marks.len();
-    let apart = marks.len().div_ceil(LABELS_MAX).max(1);
+    let stride = marks.len().div_ceil(LABELS_MAX).max(1);
     let marks = marks.into_iter().enumerate();
-    let kept = marks.filter(|(index, _)| (count - 1 - index).is_multiple_of(apart));
+    let kept = marks.filter(|(index, _)| (count - 1 - index).is_multiple_of(stride));
     kept.map(|(_, mark)| mark).collect()
 }
 
@@ -420,14 +461,15 @@ impl Ticks {
         let step = round_step(range.unwrap_or(1.0) / TICKS_MAX);
         let step = if is_whole { step.max(1.0) } else { step };
         // Allows for rounding: 7.1 / 0.1 is 70.999….
-        let steps =
-            |value: f64, near: f64| if value.is_finite() { value / step + near } else { 0.0 };
-        let lowest = steps(least, 1e-6).floor() * step;
-        let highest = steps(greatest, -1e-6).ceil() * step;
+        let in_steps = |value: f64, tolerance: f64| {
+            if value.is_finite() { value / step + tolerance } else { 0.0 }
+        };
+        let lowest = in_steps(least, 1e-6).floor() * step;
+        let highest = in_steps(greatest, -1e-6).ceil() * step;
         Self { lowest, highest: highest.max(lowest + step), step }
     }
 
-    pub(super) fn places(&self) -> impl DoubleEndedIterator<Item = f64> {
+    pub(super) fn grid_values(&self) -> impl DoubleEndedIterator<Item = f64> {
         #[expect(
             clippy::cast_possible_truncation,
             clippy::cast_sign_loss,
@@ -467,26 +509,36 @@ fn round_step(least: f64) -> f64 {
 
 /// Formats a number with thousands separators and this many decimals.
 pub(crate) fn amount(language: Language, value: f64, decimals: usize) -> String {
-    let text = format!("{:.decimals$}", value.abs());
-    let sign =
-        if value < 0.0 && text.contains(|digit| ('1'..='9').contains(&digit)) { "−" } else { "" };
-    let (whole, rest) = text.split_once('.').unwrap_or((&text, ""));
-    let whole = whole.parse().map_or_else(|_| whole.to_owned(), |whole| language.number(whole));
-    let mark = String::from_iter((!rest.is_empty()).then(|| language.decimal_mark()));
-    format!("{sign}{whole}{mark}{rest}")
+    let digits = format!("{:.decimals$}", value.abs());
+    let rounds_to_zero = !digits.contains(|digit| ('1'..='9').contains(&digit));
+    let sign = if value < 0.0 && !rounds_to_zero { "−" } else { "" };
+
+    let (integer, fraction) = digits.split_once('.').unwrap_or((&digits, ""));
+    let grouped =
+        integer.parse().map_or_else(|_| integer.to_owned(), |number| language.number(number));
+    if fraction.is_empty() {
+        format!("{sign}{grouped}")
+    } else {
+        format!("{sign}{grouped}{}{fraction}", language.decimal_mark())
+    }
 }
 
 /// Rounds a value for reading beside others of up to `largest`: to three digits from a million, and
 /// to a whole number among large amounts. Returns `None` if it needs no rounding.
 pub(crate) fn for_reading(language: Language, value: f64, largest: f64) -> Option<String> {
-    let (scaled, name) = match value.abs() {
+    let (scaled, magnitude) = match value.abs() {
         999_500_000.0.. => (value / 1e9, picture::BILLIONS),
         1e6.. => (value / 1e6, picture::MILLIONS),
         100.0.. if largest >= 10_000.0 => return Some(amount(language, value, 0)),
         _ => return None,
     };
-    let decimals = usize::from(scaled.abs() < 99.95) + usize::from(scaled.abs() < 9.995);
-    Some(format!("{}\u{a0}{}", amount(language, scaled, decimals), name.text(language)))
+    // Three significant digits remain after rounding.
+    let decimals = match scaled.abs() {
+        ..9.995 => 2,
+        9.995..99.95 => 1,
+        _ => 0,
+    };
+    Some(format!("{}\u{a0}{}", amount(language, scaled, decimals), magnitude.text(language)))
 }
 
 /// The width of a full bar, in view box units.
@@ -496,11 +548,11 @@ const BAR_WIDTH: f64 = 200.0;
 pub(crate) fn bar(part: u64, whole: u64) -> Html {
     #[expect(clippy::cast_precision_loss, reason = "counts are far below 2^52")]
     let part = if whole == 0 { 0.0 } else { part as f64 / whole as f64 };
-    let long = if part > 0.0 { (part.min(1.0) * BAR_WIDTH).max(1.0) } else { 0.0 };
+    let filled_width = if part > 0.0 { (part.min(1.0) * BAR_WIDTH).max(1.0) } else { 0.0 };
     html! {
         svg.bar viewBox=(format!("0 0 {BAR_WIDTH} 10")) preserveAspectRatio="none" aria-hidden="true" {
             rect.whole width=(BAR_WIDTH) height="10" {}
-            rect.part width=(format!("{long:.0}")) height="10" {}
+            rect.part width=(format!("{filled_width:.0}")) height="10" {}
         }
     }
 }
@@ -541,7 +593,7 @@ mod tests {
 
     /// Returns the left and right edges of a label on an axis that is `width` ems wide.
     fn label_edges((at, label): (f64, &str), width: f64) -> (f64, f64) {
-        let length = part(label.len(), 1) * CHAR_EMS;
+        let length = ratio(label.len(), 1) * CHAR_EMS;
         let share_before = match anchor(at) {
             "start" => 0.0,
             "middle" => 0.5,
@@ -625,7 +677,7 @@ mod tests {
         let axis = Ticks { lowest: 0.0, highest: 10.0, step: 5.0 };
         let (top, bottom, label_height) = (0.0, 1_000.0, 70.0);
 
-        let index_and_y = chart_of_days(2, lines).ends(&axis);
+        let index_and_y = chart_of_days(2, lines).line_name_heights(&axis);
 
         assert_eq!(index_and_y, [(1, top), (2, top + label_height), (0, bottom)]);
     }
@@ -635,7 +687,7 @@ mod tests {
         let lines = vec![series(&[1.0]), series(&[1.0]), series(&[1.0])];
         let axis = Ticks { lowest: 1.0, highest: 2.0, step: 1.0 };
 
-        let index_and_y = chart_of_days(2, lines).ends(&axis);
+        let index_and_y = chart_of_days(2, lines).line_name_heights(&axis);
 
         // The bottom is at y = 1,000, and a label is 70 high.
         assert_eq!(index_and_y, [(0, 860.0), (1, 930.0), (2, 1_000.0)]);
@@ -663,7 +715,7 @@ mod tests {
             let ticks = Ticks::around(least, greatest, are_integers);
             assert!((ticks.lowest - axis_start).abs() < 1e-9, "{ticks:?}");
             assert!((ticks.highest - axis_end).abs() < 1e-9, "{ticks:?}");
-            assert!(ticks.places().count() <= 6);
+            assert!(ticks.grid_values().count() <= 6);
         }
     }
 

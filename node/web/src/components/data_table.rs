@@ -90,6 +90,28 @@ impl Column {
         let order = descends.map(|descends| if descends { "descending" } else { "ascending" });
         Self { order, ..self }
     }
+
+    fn heading_cell(&self) -> Html {
+        let flow = if self.flow == Flow::Amount { Flow::Amount } else { Flow::Text };
+        html! {
+            th class=[self.classes(flow)] scope="col" aria-sort=[self.order] {
+                (self.name)
+                @if let Some(note) = &self.note { " " span.quiet { (note) } }
+            }
+        }
+    }
+
+    fn body_cell(&self, cell: &Cell) -> Html {
+        html! {
+            @if cell.is_heading {
+                th class=[self.classes(self.flow)] scope="row" { (cell.content) }
+            } @else if cell.content.source().trim().is_empty() {
+                td class=[self.screen.class()] {}
+            } @else {
+                td class=[self.classes(self.flow)] { (cell.content) }
+            }
+        }
+    }
 }
 
 /// A cell of a row.
@@ -138,25 +160,15 @@ impl<'a> DataTable<'a> {
             div.rows role="region" tabindex="0" aria-label=(self.name) {
                 table {
                     @if let Some(text) = self.caption { caption { (text) } }
-                    thead { tr { @for column in &self.columns {
-                        @let flow = if column.flow == Flow::Amount { Flow::Amount } else { Flow::Text };
-                        th class=[column.classes(flow)] scope="col" aria-sort=[column.order] {
-                            (column.name)
-                            @if let Some(note) = &column.note { " " span.quiet { (note) } }
-                        }
-                    } } }
+                    thead { tr { @for column in &self.columns { (column.heading_cell()) } } }
                     tbody { @for (number, row) in self.rows.iter().enumerate() {
                         @let opened = self.opened.as_ref().filter(|(opened, _)| *opened == number);
-                        tr id=[opened.map(|_| "open")] { @for (cell, column) in row.iter().zip(&self.columns) {
-                            @if cell.is_heading {
-                                th class=[column.classes(column.flow)] scope="row" { (cell.content) }
-                            } @else if cell.content.source().trim().is_empty() {
-                                td class=[column.screen.class()] {}
-                            } @else {
-                                td class=[column.classes(column.flow)] { (cell.content) }
-                            }
-                        } }
-                        @if let Some((_, content)) = opened { tr.opened { td colspan=(self.columns.len()) { (content) } } }
+                        tr id=[opened.map(|_| "open")] {
+                            @for (cell, column) in row.iter().zip(&self.columns) { (column.body_cell(cell)) }
+                        }
+                        @if let Some((_, content)) = opened {
+                            tr.opened { td colspan=(self.columns.len()) { (content) } }
+                        }
                     } }
                 }
             }

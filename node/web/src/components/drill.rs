@@ -97,23 +97,23 @@ impl Drill {
         }
 
         let fixed_columns = chart.only.iter().filter(|(key, _)| is_column(key));
-        let mut fixed: Vec<_> =
+        let mut shared_filters: Vec<_> =
             fixed_columns.map(|(key, value)| (equal_to(key), value.clone())).collect();
         if chart.operation == Operation::Sum
             && let Some(column) = &chart.measure
         {
-            fixed.push((TOTAL.to_owned(), column.clone()));
+            shared_filters.push((TOTAL.to_owned(), column.clone()));
         }
 
-        let of_label = |label: &String| {
+        let drill_of_label = |label: &String| {
             if !is_value(label) {
                 return Self::default();
             }
             let mut drill = Self::of_value(&chart.along, label);
-            drill.selecting.extend(fixed.iter().cloned());
+            drill.selecting.extend(shared_filters.iter().cloned());
             drill
         };
-        chart.labels.iter().map(of_label).collect()
+        chart.labels.iter().map(drill_of_label).collect()
     }
 }
 

@@ -234,9 +234,9 @@ impl Frame {
     }
 
     /// Wraps content in the site layout, and returns the whole HTML document.
-    pub(crate) fn around(&self, title: &str, head: &Html, main: &Html) -> Html {
+    pub(crate) fn in_layout(&self, title: &str, head: &Html, main: &Html) -> Html {
         let language = self.language;
-        let state = html! {
+        let footer_warnings = html! {
             @if self.overview.recovering { p.warning { (general::RECOVERING.text(language)) } }
             @if let Some(message) = &self.gap_message { p.warning { (reading::message(self, message)) } }
             (sources::footer(self, self.sources))
@@ -246,7 +246,7 @@ impl Frame {
             title,
             head,
             main,
-            state: &state,
+            state: &footer_warnings,
             preview: &self.preview,
             sections: self.sections,
         })
@@ -306,8 +306,8 @@ impl Masthead {
         let absolute = |path: &str| self.address.as_ref().map(|address| address.of(path));
 
         // Link previews do not support SVG images.
-        let is_svg = |media_type: &str| media_type == "image/svg+xml";
-        let logo = self.site.logo.as_ref().filter(|logo| !is_svg(logo.media_type));
+        let has_raster_logo =
+            self.site.logo.as_ref().is_some_and(|logo| logo.media_type != "image/svg+xml");
 
         html! {
             head {
@@ -323,7 +323,7 @@ impl Masthead {
                 @if let Some(image) = page.preview.image.as_deref().and_then(absolute) {
                     meta property="og:image" content=(image);
                     meta name="twitter:card" content="summary_large_image";
-                } @else if let Some(image) = logo.and_then(|_| absolute(&self.site.logo_path())) {
+                } @else if has_raster_logo && let Some(image) = absolute(&self.site.logo_path()) {
                     meta property="og:image" content=(image);
                 }
                 @if let Some(path) = &page.preview.path {
@@ -348,17 +348,13 @@ impl Masthead {
 
     fn header(&self, page: &PageParts<'_>) -> Html {
         let PageParts { name, main, sections, .. } = *page;
-        let menu =
-            MENU.iter().filter(|(path, ..)| *path != COMPARISONS || sections.has_comparisons);
         // The header adapts to the page's markup, so that no page gets a second search field.
         let main = main.source();
         let has_search = !main.contains(SEARCH_FORM);
         let is_for_staff = main.starts_with(STAFF_MENU);
         let language = self.language;
 
-        let here = self.here.as_deref().unwrap_or_default();
-        let section = here.split(['/', '?']).nth(1).unwrap_or_default();
-        let (other_side, label) =
+        let (switch_path, switch_label) =
             if is_for_staff { ("/", general::PUBLIC_SITE) } else { ("/share", admin::NAME) };
         html! {
             header.site {
@@ -371,7 +367,7 @@ impl Masthead {
                         }
                         span { (name) }
                     }
-                    a.staff href=(self.path(other_side)) { (label.text(language)) }
+                    a.staff href=(self.path(switch_path)) { (switch_label.text(language)) }
                     @if let Some(here) = &self.here {
                         @let other = language.other().tag();
                         a.language href=(url::in_language(here, other)) lang=(other) hreflang=(other) {
@@ -379,15 +375,26 @@ impl Masthead {
                         }
                     }
                     @if !is_for_staff { div.menu {
-                        nav aria-label=(general::MAIN_NAVIGATION.text(language)) {
-                            @for (path, name, sections) in menu {
-                                a href=(self.path(path)) aria-current=[sections.contains(&section).then_some("true")] {
-                                    (name.text(language))
-                                }
-                            }
-                        }
+                        (self.main_navigation(sections))
                         @if has_search { (search_form(language, "")) }
                     } }
+                }
+            }
+        }
+    }
+
+    fn main_navigation(&self, sections: Sections) -> Html {
+        let here = self.here.as_deref().unwrap_or_default();
+        let first_segment = here.split(['/', '?']).nth(1).unwrap_or_default();
+        let menu =
+            MENU.iter().filter(|(path, ..)| *path != COMPARISONS || sections.has_comparisons);
+        html! {
+            nav aria-label=(general::MAIN_NAVIGATION.text(self.language)) {
+                @for (path, name, segments) in menu {
+                    @let is_current = segments.contains(&first_segment);
+                    a href=(self.path(path)) aria-current=[is_current.then_some("true")] {
+                        (name.text(self.language))
+                    }
                 }
             }
         }
@@ -440,13 +447,13 @@ pub(crate) fn search_form(language: Language, query: &str) -> Html {
 /// Wraps content in the site layout without reading the index.
 pub(crate) fn bare(masthead: impl Into<Masthead>, title: &str, main: &Html) -> Html {
     let masthead = masthead.into();
-    let none = html! {};
+    let empty = html! {};
     masthead.document(&PageParts {
         name: &masthead.site.name(masthead.language, None),
         title,
-        head: &none,
+        head: &empty,
         main,
-        state: &none,
+        state: &empty,
         preview: &LinkPreview::default(),
         sections: Sections::default(),
     })

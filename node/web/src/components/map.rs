@@ -69,8 +69,8 @@ impl MapState {
     }
 
     /// Removes the map's parameters from a query.
-    pub(crate) fn take(question: &mut TableRequest) -> Result<Self, ApiError> {
-        let text = question.take(PARAMETER).filter(|text| !text.trim().is_empty());
+    pub(crate) fn take(table_request: &mut TableRequest) -> Result<Self, ApiError> {
+        let text = table_request.take(PARAMETER).filter(|text| !text.trim().is_empty());
         let invalid = || {
             let hint = "use a zoom level from 0 to 21, a latitude and a longitude, such as \
                 _map=10,63.83,20.26, or omit the parameter";
@@ -79,10 +79,10 @@ impl MapState {
         let view = text.map(|text| View::parse(&text).ok_or_else(invalid)).transpose()?;
 
         let (streets, enabled) = STREETS;
-        let has_streets = question.take(streets).is_some_and(|value| value == enabled);
-        let place = question.take(PLACE).and_then(|place| place.parse().ok());
-        let file = question.file.as_deref().map(|file| ("_file", file));
-        let query_bytes = url::query(question.non_empty_pairs().chain(file)).len();
+        let has_streets = table_request.take(streets).is_some_and(|value| value == enabled);
+        let place = table_request.take(PLACE).and_then(|place| place.parse().ok());
+        let file = table_request.file.as_deref().map(|file| ("_file", file));
+        let query_bytes = url::query(table_request.non_empty_pairs().chain(file)).len();
         Ok(Self { view, query_bytes, has_streets, place })
     }
 }
@@ -113,7 +113,7 @@ pub(crate) fn glance(frame: &Frame, table: &Table, page: Option<&str>) -> Option
 
 /// Draws the box around a dataset's geometries, as they are written. Returns `None` if none can be
 /// read.
-pub(crate) fn around(frame: &Frame, geometries: &[String]) -> Option<Html> {
+pub(crate) fn dataset_area(frame: &Frame, geometries: &[String]) -> Option<Html> {
     let boxes = geometries.iter().take(GEOMETRIES_MAX).filter_map(|text| Bounds::of(text));
     let bounds = boxes.reduce(Bounds::and)?;
     let degree = |value: f64| frame.language.decimal(value, 2);

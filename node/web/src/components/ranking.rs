@@ -37,33 +37,36 @@ pub(crate) struct Ranking {
 impl Ranking {
     /// Keeps as many of the largest bars as fit a picture, and the site's own, and says so.
     pub(crate) fn largest(&self, language: Language) -> Self {
-        let mut kept = self.clone();
+        let mut ranking = self.clone();
         let count = self.bars.len();
-        let shown = bars_shown(count);
-        if count > shown {
+        let shown_count = bars_shown(count);
+        if count > shown_count {
             let size = |bar: &Bar| bar.value.unwrap_or(f64::NEG_INFINITY);
-            kept.bars.sort_by(|one, other| size(other).total_cmp(&size(one)));
-            let home = kept.bars.split_off(shown).into_iter().find(|bar| bar.is_home);
+            ranking.bars.sort_by(|one, other| size(other).total_cmp(&size(one)));
+            let home = ranking.bars.split_off(shown_count).into_iter().find(|bar| bar.is_home);
             let and = general::AND.text(language);
-            kept.details = format!(
-                "{} {} {shown} {} {count}{}.",
+            ranking.details = format!(
+                "{} {} {shown_count} {} {count}{}.",
                 self.details,
                 picture::LARGEST.text(language),
                 general::OF.text(language),
                 home.as_ref().map_or_default(|home| format!(", {and} {}", home.label))
             );
-            kept.bars.extend(home);
+            ranking.bars.extend(home);
         }
-        kept
+        ranking
     }
 
     /// Returns each bar with its beginning and its end, from 0 to 1. A gap has no length.
     pub(crate) fn ends(&self) -> impl Iterator<Item = (&Bar, f64, f64)> {
-        let values = || self.bars.iter().filter_map(|it| it.value);
+        let values = || self.bars.iter().filter_map(|bar| bar.value);
         let least = values().fold(0.0, f64::min);
         let greatest = values().fold(0.0, f64::max);
-        let part = move |value: f64| (value - least) / (greatest - least).max(f64::MIN_POSITIVE);
-        self.bars.iter().map(move |it| (it, part(0.0), part(it.value.unwrap_or_default())))
+        let fraction =
+            move |value: f64| (value - least) / (greatest - least).max(f64::MIN_POSITIVE);
+        self.bars
+            .iter()
+            .map(move |bar| (bar, fraction(0.0), fraction(bar.value.unwrap_or_default())))
     }
 
     /// Returns it with large amounts rounded for reading.
@@ -100,22 +103,9 @@ impl Ranking {
                 figcaption { (self.title) p.quiet.rests { (self.details) } }
                 table class=(if is_short { "bars short" } else { "bars" }) aria-label=(self.title) {
                     thead.hidden { (headings) }
-                    tbody { @for (row, from, to) in rounded.ends() { tr class=[row.is_home.then_some("home")] {
-                        th scope="row" {
-                            @match links.and_then(|links| Some((links.rows(&row.drill)?, links.window))) {
-                                Some((link, window)) => a href=(link) target=[window] rel="nofollow" { (row.label) },
-                                None => (row.label),
-                            }
-                            @if !row.note.is_empty() { " " small.quiet { (row.note) } }
-                        }
-                        td {
-                            (bar(from, to)) span { (row.text) }
-                            @if let Some(link) = links.and_then(|links| links.without(&row.drill)) {
-                                @let name = format!("{} {}", groups::EXCLUDE.text(language), row.label);
-                                a.without href=(link) rel="nofollow" aria-label=(name) title=(groups::EXCLUDE.text(language)) {}
-                            }
-                        }
-                    } } }
+                    tbody {
+                        @for (row, from, to) in rounded.ends() { (row.table_row(language, links, from, to)) }
+                    }
                 }
             }
             @if is_rounded { details.numbers {
@@ -125,6 +115,34 @@ impl Ranking {
                     tbody { @for bar in &self.bars { tr { th scope="row" { (bar.label) } td.number { (bar.text) } } } }
                 }
             } }
+        }
+    }
+}
+
+impl Bar {
+    /// Draws its label and its bar, which runs between two fractions of the full width.
+    fn table_row(&self, language: Language, links: Option<&Links>, from: f64, to: f64) -> Html {
+        let rows_url = links.and_then(|links| links.rows(&self.drill));
+        let exclude_url = links.and_then(|links| links.without(&self.drill));
+        let window = links.and_then(|links| links.window);
+        let exclude = groups::EXCLUDE.text(language);
+        html! {
+            tr class=[self.is_home.then_some("home")] {
+                th scope="row" {
+                    @match rows_url {
+                        Some(url) => a href=(url) target=[window] rel="nofollow" { (self.label) },
+                        None => (self.label),
+                    }
+                    @if !self.note.is_empty() { " " small.quiet { (self.note) } }
+                }
+                td {
+                    (bar(from, to)) span { (self.text) }
+                    @if let Some(url) = exclude_url {
+                        @let name = format!("{exclude} {}", self.label);
+                        a.without href=(url) rel="nofollow" aria-label=(name) title=(exclude) {}
+                    }
+                }
+            }
         }
     }
 }

@@ -71,7 +71,7 @@ impl Figure {
     pub(crate) fn show(&self, frame: &Frame, links: Option<&Links>) -> Html {
         match self {
             Self::Lines(caption) => {
-                html! { (lines(frame, caption)) (listed_values(frame, caption)) }
+                html! { (draw_lines(frame, caption)) (listed_values(frame, caption)) }
             }
             Self::Bars(ranking) => ranking.largest(frame.language).show(frame.language, links),
             Self::Cross(table) => table.show(frame, links),
@@ -89,17 +89,19 @@ impl Figure {
         };
 
         let has_notes = ranking.bars.iter().any(|bar| !bar.note.is_empty());
-        let width = if has_notes { 3 } else { 2 };
+        let column_count = if has_notes { 3 } else { 2 };
         let [labels, values] = ranking.headings.clone();
         let headings = [labels, values, NOTE.text(language).to_owned()];
-        let rows =
-            ranking.bars.iter().map(|bar| [bar.label.clone(), plain(bar.value), bar.note.clone()]);
+        let rows = ranking
+            .bars
+            .iter()
+            .map(|bar| [bar.label.clone(), plain_number(bar.value), bar.note.clone()]);
         let table = [headings].into_iter().chain(rows);
-        Some(table.map(|row| row.into_iter().take(width).collect()).collect())
+        Some(table.map(|row| row.into_iter().take(column_count).collect()).collect())
     }
 }
 
-fn plain(value: Option<f64>) -> String {
+fn plain_number(value: Option<f64>) -> String {
     value.map_or_default(|value| value.to_string())
 }
 
@@ -117,7 +119,9 @@ fn numbers_of_lines(caption: &Caption, language: Language) -> Vec<Vec<String>> {
     let mut rows = vec![headings];
     for (place, label) in labels.iter().enumerate() {
         let mut row = vec![label.clone()];
-        row.extend(series.iter().map(|line| plain(line.values.get(place).copied().flatten())));
+        row.extend(
+            series.iter().map(|line| plain_number(line.values.get(place).copied().flatten())),
+        );
         if has_notes {
             let incomplete = series.iter().filter(|line| line.incomplete.contains(&place));
             let note =
@@ -132,14 +136,14 @@ fn numbers_of_lines(caption: &Caption, language: Language) -> Vec<Vec<String>> {
 /// Draws a chart with its caption and its numbers, unless it is not sound.
 pub(crate) fn figure(frame: &Frame, chart: &Chart) -> Html {
     Caption::new(frame.language, chart, None)
-        .map_or_default(|it| html! { (reading::warnings(frame, &chart.warnings)) (Figure::from(it).show(frame, None)) })
+        .map_or_default(|caption| html! { (reading::warnings(frame, &chart.warnings)) (Figure::from(caption).show(frame, None)) })
 }
 
 /// Draws a chart like [`figure`], but without the numbers of its lines, for a page that has the
 /// rows.
 pub(crate) fn figure_beside_rows(frame: &Frame, chart: &Chart) -> Html {
     let drawing = match Caption::new(frame.language, chart, None).map(Figure::from) {
-        Some(Figure::Lines(caption)) => lines(frame, &caption),
+        Some(Figure::Lines(caption)) => draw_lines(frame, &caption),
         Some(figure) => figure.show(frame, None),
         None => return html! {},
     };
@@ -154,7 +158,7 @@ fn line_chart<'a>(
     names: &'a [String],
 ) -> chart::Chart<'a> {
     let chart = &caption.chart;
-    let described = chart.series.iter().zip(names).filter_map(|(line, name)| {
+    let descriptions = chart.series.iter().zip(names).filter_map(|(line, name)| {
         let points = || chart.labels.iter().zip(&line.values).filter(|(_, value)| value.is_some());
         let (first, from) = points().next()?;
         let (last, to) = points().next_back()?;
@@ -171,7 +175,7 @@ fn line_chart<'a>(
     chart::Chart {
         id,
         title,
-        description: described.collect::<Vec<_>>().join(" "),
+        description: descriptions.collect::<Vec<_>>().join(" "),
         marks: caption.marks(),
         language: caption.language,
         series: series.collect(),
@@ -200,7 +204,7 @@ fn last_value(caption: &Caption) -> Html {
     }
 }
 
-fn lines(frame: &Frame, caption: &Caption) -> Html {
+fn draw_lines(frame: &Frame, caption: &Caption) -> Html {
     let title = &caption.title();
     let details = caption.details();
     // A page may have several charts.
@@ -222,20 +226,20 @@ fn listed_values(frame: &Frame, caption: &Caption) -> Html {
     let chart = &caption.chart;
     let title = caption.title();
     let names: Vec<String> = chart.series.iter().map(|line| caption.series_name(line)).collect();
-    let listed = NUMBERS_MAX / names.len().max(1);
+    let rows_max = NUMBERS_MAX / names.len().max(1);
     let spacing = spacing(caption);
 
     // The script shows the listed values at these positions.
     let places = (0..chart.labels.len())
         .rev()
-        .take(listed)
+        .take(rows_max)
         .map(|place| format!("{:.0}", spacing.at(place) * 1e3));
     let places = places.collect::<Vec<_>>().join(" ");
 
     html! {
         details.numbers data-places=(places) data-hint=(frame.text(msg::READ_POINTS)) {
             summary { (frame.text(msg::AS_TABLE)) }
-            @if listed < chart.labels.len() { p.quiet.rests { (frame.text(msg::LATEST_LISTED)) } }
+            @if rows_max < chart.labels.len() { p.quiet.rests { (frame.text(msg::LATEST_LISTED)) } }
             div.scroll tabindex="0" role="region" aria-label=(format!("{}: {title}", frame.text(msg::NUMBERS))) {
                 table.dense {
                     thead {
@@ -245,7 +249,7 @@ fn listed_values(frame: &Frame, caption: &Caption) -> Html {
                         }
                     }
                     tbody {
-                        @for (place, label) in chart.labels.iter().enumerate().rev().take(listed) {
+                        @for (place, label) in chart.labels.iter().enumerate().rev().take(rows_max) {
                             tr {
                                 th scope="row" { (caption.label(label)) }
                                 @for line in &chart.series {

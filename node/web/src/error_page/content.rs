@@ -43,40 +43,40 @@ impl Failure {
     pub(super) fn content(&self, withdrawn: Option<&WithdrawnEntry>) -> (&'static str, Html) {
         let cause = self.cause();
         let cause = cause.as_ref();
-        let text = self.texts(cause);
+        let texts = self.texts(cause);
         let is_removed = matches!(cause, Some(Cause::Withdrawn { .. } | Cause::Hidden { .. }));
         let offers_search = matches!(self.error.kind, Kind::NotFound | Kind::Gone);
-        let searched = withdrawn.and_then(|entry| entry.title.as_deref()).unwrap_or_default();
+        let search_text = withdrawn.and_then(|entry| entry.title.as_deref()).unwrap_or_default();
 
         let main = html! {
             div.wide.narrow.failure {
-                h1 { (self.text(text.title)) }
-                @if !is_removed { p { (self.text(text.explanation)) } }
-                @if let Some(cause) = cause { (self.specifics(cause, withdrawn)) }
+                h1 { (self.text(texts.title)) }
+                @if !is_removed { p { (self.text(texts.explanation)) } }
+                @if let Some(cause) = cause { (self.cause_details(cause, withdrawn)) }
                 @if let Some(line) = self.error.problem.line {
                     p { (self.text(general::ON_LINE)) " " (line) "." }
                 }
                 h2 { (self.text(msg::WHAT_TO_DO)) }
-                p { (self.text(text.next_step)) }
-                @if offers_search { (search_form(self.language, searched)) }
+                p { (self.text(texts.next_step)) }
+                @if offers_search { (search_form(self.language, search_text)) }
                 p.actions {
-                    @for (place, (href, label)) in self.links(cause, withdrawn).iter().enumerate() {
-                        a.button.second[offers_search || place > 0] href=(href) { (self.text(*label)) }
+                    @for (index, (href, label)) in self.next_step_links(cause, withdrawn).iter().enumerate() {
+                        a.button.second[offers_search || index > 0] href=(href) { (self.text(*label)) }
                     }
                 }
                 @if !is_removed { (self.technical_details()) }
             }
         };
-        (self.text(text.title), main)
+        (self.text(texts.title), main)
     }
 
     /// Returns the explanation without its links to other pages.
-    pub(super) fn in_short(&self) -> Html {
+    pub(super) fn summary(&self) -> Html {
         let cause = self.cause();
         html! {
             div.errors role="alert" {
                 h2 { (self.text(self.texts(cause.as_ref()).title)) }
-                @if let Some(cause) = &cause { (self.specifics(cause, None)) }
+                @if let Some(cause) = &cause { (self.cause_details(cause, None)) }
                 (self.technical_details())
             }
         }
@@ -86,7 +86,7 @@ impl Failure {
         words.text(self.language)
     }
 
-    fn parameters(&self) -> form_urlencoded::Parse<'_> {
+    fn query_pairs(&self) -> form_urlencoded::Parse<'_> {
         form_urlencoded::parse(self.uri.query().unwrap_or_default().as_bytes())
     }
 
@@ -101,8 +101,8 @@ impl Failure {
             Some(HINT_CLOCK) => Some(Situation::WrongClock.into()),
             // A message about a parameter begins with the parameter's name.
             _ if self.error.kind == Kind::BadRequest => {
-                let first = problem.detail.split([' ', '=', ',']).next()?.trim_matches('`');
-                let (name, _) = self.parameters().find(|(name, _)| name == first)?;
+                let first_word = problem.detail.split([' ', '=', ',']).next()?.trim_matches('`');
+                let (name, _) = self.query_pairs().find(|(name, _)| name == first_word)?;
                 Some(Cause::Parameter { name: name.into_owned(), fault: ParameterFault::Invalid })
             }
             _ => None,
@@ -110,7 +110,7 @@ impl Failure {
     }
 
     fn texts(&self, cause: Option<&Cause>) -> ErrorText {
-        let general = msg::of_kind(self.error.kind);
+        let by_kind = msg::of_kind(self.error.kind);
         match cause {
             Some(Cause::Known(situation)) => msg::of_situation(*situation),
             Some(Cause::CitationEnded(end)) => msg::of_ended_citation(*end),
@@ -118,24 +118,28 @@ impl Failure {
             Some(Cause::Table(_)) if self.error.kind == Kind::NotFound => {
                 msg::of_situation(Situation::NoTable)
             }
-            Some(Cause::Withdrawn { .. }) if self.dataset().is_some() => {
-                ErrorText { title: msg::DATASET_WITHDRAWN, ..general }
+            Some(Cause::Withdrawn { .. }) if self.is_about_dataset() => {
+                ErrorText { title: msg::DATASET_WITHDRAWN, ..by_kind }
             }
-            Some(Cause::Withdrawn { .. }) => ErrorText { title: msg::WITHDRAWN, ..general },
-            _ => general,
+            Some(Cause::Withdrawn { .. }) => ErrorText { title: msg::WITHDRAWN, ..by_kind },
+            _ => by_kind,
         }
     }
 
-    /// Returns the path segment of the requested dataset, and whether the request was for its table,
-    /// its file or another page below it.
-    fn dataset(&self) -> Option<(&str, bool)> {
-        let rest = self.uri.path().strip_prefix("/dataset/")?;
-        Some(rest.split_once('/').map_or((rest, false), |(id, _)| (id, true)))
+    fn is_about_dataset(&self) -> bool {
+        self.uri.path().starts_with("/dataset/")
+    }
+
+    /// Returns the dataset's path segment, if the request was for its table, its file or another
+    /// page below it.
+    fn parent_dataset(&self) -> Option<&str> {
+        let (id, _) = self.uri.path().strip_prefix("/dataset/")?.split_once('/')?;
+        Some(id)
     }
 
     /// States the parameter, the limit or the removal that caused the error.
-    fn specifics(&self, cause: &Cause, withdrawn: Option<&WithdrawnEntry>) -> Html {
-        let this = if self.dataset().is_some() { msg::THE_DATASET } else { msg::THIS };
+    fn cause_details(&self, cause: &Cause, withdrawn: Option<&WithdrawnEntry>) -> Html {
+        let unnamed_entry = if self.is_about_dataset() { msg::THE_DATASET } else { msg::THIS };
         let agency =
             withdrawn.map_or(self.text(msg::THE_AGENCY), |entry| entry.agency_name.as_str());
 
@@ -147,7 +151,7 @@ impl Failure {
                         @if let Some(title) = withdrawn.and_then(|entry| entry.title.as_deref()) {
                             strong { (title) }
                         } @else {
-                            (self.text(this))
+                            (self.text(unnamed_entry))
                         }
                         " " (self.text(msg::ON)) " " (self.day(*at)) "."
                     }
@@ -158,9 +162,9 @@ impl Failure {
                     (self.reason(reason))
                 },
                 Cause::Parameter { name, fault } => {
-                    p { (self.text(msg::OPTION)) " " code { (shown(name)) } " " (self.fault(fault)) }
+                    p { (self.text(msg::OPTION)) " " code { (shown(name)) } " " (self.fault_text(fault)) }
                 },
-                Cause::BodyLimit(bytes) => { p { (self.text(msg::LIMIT_IS)) " " (size(*bytes)) "." } },
+                Cause::BodyLimit(bytes) => { p { (self.text(msg::LIMIT_IS)) " " (format_size_limit(*bytes)) "." } },
                 Cause::Table(refusal) => {
                     @for message in [Some(&refusal.message), refusal.hint.as_ref()].into_iter().flatten() {
                         p { (sentence(&in_language(message, self.language))) }
@@ -171,7 +175,7 @@ impl Failure {
         }
     }
 
-    fn fault(&self, fault: &ParameterFault) -> String {
+    fn fault_text(&self, fault: &ParameterFault) -> String {
         match fault {
             ParameterFault::Invalid => self.text(msg::IS_INVALID).to_owned(),
             ParameterFault::Repeated => self.text(msg::IS_REPEATED).to_owned(),
@@ -179,8 +183,8 @@ impl Failure {
             ParameterFault::NotOneOf(values) => {
                 format!("{} {}.", self.text(msg::MUST_BE_ONE_OF), values.join(", "))
             }
-            ParameterFault::OutOfRange(most) => {
-                format!("{} {most}.", self.text(msg::MUST_BE_UP_TO))
+            ParameterFault::OutOfRange(limit) => {
+                format!("{} {limit}.", self.text(msg::MUST_BE_UP_TO))
             }
         }
     }
@@ -195,7 +199,7 @@ impl Failure {
     }
 
     /// Returns the links to the next step, the most useful first.
-    fn links(
+    fn next_step_links(
         &self,
         cause: Option<&Cause>,
         withdrawn: Option<&WithdrawnEntry>,
@@ -207,26 +211,8 @@ impl Failure {
         }
 
         let localised = |path: &str| url::in_language(path, self.language.tag());
-        // A path that begins with two slashes would be a link to another site.
-        let here = format!("/{}", self.uri.path().trim_start_matches(['/', '\\']));
-        let here_without = |left_out: Option<&str>| {
-            let kept: Vec<_> =
-                self.parameters().filter(|(name, _)| Some(name.as_ref()) != left_out).collect();
-            localised(&url::with_query(&here, kept.iter().map(|(name, value)| (&**name, &**value))))
-        };
-
-        let is_temporary = self.error.status().is_server_error() || kind == Kind::Timeout;
-        match cause {
-            _ if !self.can_repeat => {}
-            Some(Cause::Parameter { name, .. }) => {
-                links.push((here_without(Some(name)), msg::WITHOUT_OPTION));
-            }
-            Some(cause) if cause.is_ended_state() => {
-                let latest = latest_version(&here, self.uri.query().unwrap_or_default());
-                links.extend(latest.map(|latest| (localised(&latest), quote::SEE_LATEST)));
-            }
-            _ if is_temporary => links.push((here_without(None), msg::TRY_AGAIN)),
-            _ => {}
+        if self.can_repeat {
+            links.extend(self.retry_link(cause));
         }
 
         let lacks_dataset = matches!(
@@ -237,22 +223,56 @@ impl Failure {
                     | Cause::Known(Situation::NoDataset | Situation::BadId)
             )
         );
-        if !lacks_dataset && let Some((id, true)) = self.dataset() {
+        if !lacks_dataset && let Some(id) = self.parent_dataset() {
             links.push((localised(&format!("/dataset/{id}")), msg::TO_DATASET));
         }
         if let Some(entry) = withdrawn {
             links.push((localised(&format!("/agency/{}", entry.agency)), msg::TO_AGENCY));
         }
 
-        let is_outside = matches!(cause, Some(Cause::Known(Situation::OutsideStaffNetworks)));
-        if (is_admin_path(self.uri.path()) && !is_outside) || kind == Kind::Unauthorized {
+        let is_outside_staff_networks =
+            matches!(cause, Some(Cause::Known(Situation::OutsideStaffNetworks)));
+        if (is_admin_path(self.uri.path()) && !is_outside_staff_networks)
+            || kind == Kind::Unauthorized
+        {
             links.push((localised("/share"), msg::TO_OVERVIEW));
-        } else if is_temporary {
+        } else if self.is_temporary() {
             links.push((format!("{}#contact", localised("/about")), msg::CONTACT_US));
         } else {
             links.push((localised("/"), msg::TO_START));
         }
         links
+    }
+
+    /// Returns a link to the same request, or to a variant of it that can succeed.
+    fn retry_link(&self, cause: Option<&Cause>) -> Option<(String, Words)> {
+        let localised = |path: &str| url::in_language(path, self.language.tag());
+        // A path that begins with two slashes would be a link to another site.
+        let path = format!("/{}", self.uri.path().trim_start_matches(['/', '\\']));
+
+        match cause {
+            Some(Cause::Parameter { name, .. }) => {
+                Some((localised(&self.with_query_except(&path, Some(name))), msg::WITHOUT_OPTION))
+            }
+            Some(cause) if cause.is_ended_state() => {
+                let latest = latest_version(&path, self.uri.query().unwrap_or_default())?;
+                Some((localised(&latest), quote::SEE_LATEST))
+            }
+            _ if self.is_temporary() => {
+                Some((localised(&self.with_query_except(&path, None)), msg::TRY_AGAIN))
+            }
+            _ => None,
+        }
+    }
+
+    fn with_query_except(&self, path: &str, omitted: Option<&str>) -> String {
+        let pairs: Vec<_> =
+            self.query_pairs().filter(|(name, _)| Some(name.as_ref()) != omitted).collect();
+        url::with_query(path, pairs.iter().map(|(name, value)| (&**name, &**value)))
+    }
+
+    fn is_temporary(&self) -> bool {
+        self.error.status().is_server_error() || self.error.kind == Kind::Timeout
     }
 
     fn technical_details(&self) -> Html {
@@ -279,7 +299,7 @@ impl Failure {
 }
 
 /// Formats a size limit, rounded down so that anything within the stated size is accepted.
-fn size(bytes: u64) -> String {
+fn format_size_limit(bytes: u64) -> String {
     match (bytes >> 30, bytes >> 20) {
         (0, 0) => format!("{} kB", bytes >> 10),
         (0, megabytes) => format!("{megabytes} MB"),

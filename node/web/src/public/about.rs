@@ -40,7 +40,7 @@ pub(crate) fn page(
     agency: Option<&AgencySummary>,
     features: Features,
 ) -> Html {
-    let (title, lede, text) = match page {
+    let (title, lede, content) = match page {
         OwnPage::About => (msg::TITLE, msg::WHAT, about(frame, agency)),
         OwnPage::Accessibility => {
             (msg::STATEMENT, msg::STATEMENT_WHO, accessibility(frame, agency))
@@ -58,13 +58,13 @@ pub(crate) fn page(
                 @if page == OwnPage::Accessibility { (agency_name(frame)) " " }
                 (frame.text(lede))
             }
-            (own_text(frame, page))
-            (text)
+            (custom_text(frame, page))
+            (content)
         }
     };
 
     let path = format!("/{}", page.name());
-    frame.with_preview(frame.text(lede), &path).around(frame.text(title), &html! {}, &main)
+    frame.with_preview(frame.text(lede), &path).in_layout(frame.text(title), &html! {}, &main)
 }
 
 fn agency_name(frame: &Frame) -> &str {
@@ -72,12 +72,12 @@ fn agency_name(frame: &Frame) -> &str {
 }
 
 /// Shows a heading with a paragraph below it.
-fn part(frame: &Frame, heading: Words, text: Words) -> Html {
+fn titled_paragraph(frame: &Frame, heading: Words, text: Words) -> Html {
     html! { h2 { (frame.text(heading)) } p { (frame.text(text)) } }
 }
 
 /// Shows the agency's custom text: paragraphs, headings after `#`, and URLs as links.
-fn own_text(frame: &Frame, page: OwnPage) -> Html {
+fn custom_text(frame: &Frame, page: OwnPage) -> Html {
     let Some((text, language)) = frame.site().text(page, frame.language) else {
         return html! {};
     };
@@ -88,7 +88,7 @@ fn own_text(frame: &Frame, page: OwnPage) -> Html {
             @for paragraph in text.split("\n\n").map(str::trim).filter(|part| !part.is_empty()) {
                 @match paragraph.strip_prefix('#') {
                     Some(heading) => h2 { (heading.trim_start_matches('#').trim()) },
-                    None => p { @for word in paragraph.split_whitespace() { (linked(word)) " " } },
+                    None => p { @for word in paragraph.split_whitespace() { (word_or_link(word)) " " } },
                 }
             }
         }
@@ -96,7 +96,7 @@ fn own_text(frame: &Frame, page: OwnPage) -> Html {
 }
 
 /// Shows a word, as a link if it is a URL. Trailing punctuation stays outside the link.
-fn linked(word: &str) -> Html {
+fn word_or_link(word: &str) -> Html {
     let bare = word.trim_end_matches(['.', ',', ';', ':', ')']);
     html! {
         @match url::followable(bare) {
@@ -124,10 +124,10 @@ fn about(frame: &Frame, agency: Option<&AgencySummary>) -> Html {
         p { (agency_name(frame)) " " (frame.text(msg::WHO_SITE)) }
         h2 #contact { (frame.text(general::CONTACT)) }
         (contacts(frame, agency))
-        (part(frame, msg::HOW, msg::HOW_LONG))
+        (titled_paragraph(frame, msg::HOW, msg::HOW_LONG))
         p { a href=(frame.path("/federation")) { (frame.text(msg::STATE)) } }
-        (part(frame, general::COPIES_OF_FILES, msg::COPIES_LONG))
-        (part(frame, specification::TITLE, msg::COMBINED_LONG))
+        (titled_paragraph(frame, general::COPIES_OF_FILES, msg::COPIES_LONG))
+        (titled_paragraph(frame, specification::TITLE, msg::COMBINED_LONG))
         p { a href=(frame.path("/specifications")) { (frame.text(specification::SHOW_ALL)) } }
         h2 #api { (frame.text(msg::API)) }
         p { (frame.text(msg::API_LONG)) }
@@ -156,12 +156,12 @@ fn contacts(frame: &Frame, agency: Option<&AgencySummary>) -> Html {
         };
     }
     let profile = agency.and_then(|agency| agency.profile.as_ref());
-    let named = profile.map_or_default(|profile| &*profile.contact_point);
+    let contact_points = profile.map_or_default(|profile| &*profile.contact_point);
     let homepage = agency.and_then(|agency| agency.homepage.as_deref());
     html! {
-        @for entry in named.iter().take(CONTACTS_SHOWN) { div.contact { (contact(entry)) } }
+        @for entry in contact_points.iter().take(CONTACTS_SHOWN) { div.contact { (contact(entry)) } }
         @if let Some(homepage) = homepage { p { (external_link::address(homepage)) } }
-        @if named.is_empty() && homepage.is_none() { p { (frame.text(msg::NO_CONTACT)) } }
+        @if contact_points.is_empty() && homepage.is_none() { p { (frame.text(msg::NO_CONTACT)) } }
     }
 }
 
@@ -170,10 +170,10 @@ fn accessibility(frame: &Frame, agency: Option<&AgencySummary>) -> Html {
     let authority = frame.site().authority();
     let shortcomings = [msg::SHORTCOMING_LANGUAGE, msg::SHORTCOMING_FILES, msg::SHORTCOMING_ERRORS];
     html! {
-        (part(frame, msg::COMPLIANCE, msg::COMPLIANCE_SHORT))
-        (part(frame, msg::ALTERNATIVE, msg::ALTERNATIVE_LONG))
+        (titled_paragraph(frame, msg::COMPLIANCE, msg::COMPLIANCE_SHORT))
+        (titled_paragraph(frame, msg::ALTERNATIVE, msg::ALTERNATIVE_LONG))
         (contacts(frame, agency))
-        (part(frame, msg::REPORT, msg::REPORT_LONG))
+        (titled_paragraph(frame, msg::REPORT, msg::REPORT_LONG))
         p { a href=(url::in_language("/ask?kind=question", frame.language.tag())) { (frame.text(msg::REPORT_FORM)) } }
         h2 { (frame.text(msg::SUPERVISION)) }
         p { (authority.name(frame.language)) " " (frame.text(msg::SUPERVISION_LONG)) }
@@ -200,44 +200,44 @@ fn assessment(frame: &Frame, today: Day) -> Html {
     let edited = frame.site().authority().updated().filter(|day| *day <= today);
     let updated = built_in.max(edited).max(review.map(|review| review.day));
     html! {
-        (part(frame, msg::TESTED, msg::TESTED_SOFTWARE))
+        (titled_paragraph(frame, msg::TESTED, msg::TESTED_SOFTWARE))
         @if let Some(review) = review {
             p {
-                (frame.text(msg::REVIEWED)) " " (written(frame, review.day)) " "
+                (frame.text(msg::REVIEWED)) " " (long_date(frame, review.day)) " "
                 (frame.text(msg::REVIEWED_BY)) " "
                 (review.by.as_deref().unwrap_or_else(|| agency_name(frame))) "."
             }
         } @else {
             p { (frame.text(msg::NOT_REVIEWED)) }
-            @if let Some(day) = built_in { p { (frame.text(msg::ESTIMATED)) " " (written(frame, day)) "." } }
+            @if let Some(day) = built_in { p { (frame.text(msg::ESTIMATED)) " " (long_date(frame, day)) "." } }
         }
-        @if let Some(day) = updated { p { (frame.text(msg::UPDATED)) " " (written(frame, day)) "." } }
+        @if let Some(day) = updated { p { (frame.text(msg::UPDATED)) " " (long_date(frame, day)) "." } }
     }
 }
 
-fn written(frame: &Frame, day: Day) -> Html {
+fn long_date(frame: &Frame, day: Day) -> Html {
     html! { time datetime=(day) { (day.long(frame.language)) } }
 }
 
 fn privacy(frame: &Frame, agency: Option<&AgencySummary>, features: Features) -> Html {
-    let counted = if features.counts_usage { msg::COUNTED_LONG } else { msg::NOT_COUNTED };
+    let counting_text = if features.counts_usage { msg::COUNTED_LONG } else { msg::NOT_COUNTED };
     html! {
-        (part(frame, msg::COOKIES, msg::COOKIES_LONG))
+        (titled_paragraph(frame, msg::COOKIES, msg::COOKIES_LONG))
         @if features.has_sso { p { (frame.text(msg::COOKIES_SSO)) } }
         p { (frame.text(msg::TABLE_CHOICE)) }
-        (part(frame, msg::LETTERS, msg::LETTERS_LONG))
+        (titled_paragraph(frame, msg::LETTERS, msg::LETTERS_LONG))
         @if let Some(tiles) = frame.site().tiles() {
             h2 { (frame.text(msg::OTHERS)) }
             p { (frame.text(TILES_FROM)) " " (tiles.origin()) ". " (frame.text(TILES_PRIVACY)) }
         } @else {
-            (part(frame, msg::OTHERS, msg::OTHERS_LONG))
+            (titled_paragraph(frame, msg::OTHERS, msg::OTHERS_LONG))
         }
-        (part(frame, msg::COUNTED, counted))
-        (part(frame, msg::LOGS, msg::LOGS_LONG))
+        (titled_paragraph(frame, msg::COUNTED, counting_text))
+        (titled_paragraph(frame, msg::LOGS, msg::LOGS_LONG))
         p { (frame.text(msg::LOGS_OTHER)) }
-        (part(frame, msg::STAFF, msg::STAFF_LONG))
+        (titled_paragraph(frame, msg::STAFF, msg::STAFF_LONG))
         @if features.has_sso { p { (frame.text(msg::STAFF_SSO)) } }
-        (part(frame, msg::NAMES, msg::NAMES_LONG))
+        (titled_paragraph(frame, msg::NAMES, msg::NAMES_LONG))
         h2 { (frame.text(general::CONTACT)) }
         (contacts(frame, agency))
     }

@@ -74,11 +74,11 @@ pub(crate) struct AgencyView {
 }
 
 /// Returns the page of an agency.
-pub(crate) fn page(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Html {
-    let agency = &shown.year.agency;
+pub(crate) fn page(frame: &Frame, view: &AgencyView, now: Timestamp) -> Html {
+    let agency = &view.year.agency;
     let id = agency.id.to_string();
-    let none = AgencyProfile::default();
-    let profile = agency.profile.as_ref().unwrap_or(&none);
+    let empty_profile = AgencyProfile::default();
+    let profile = agency.profile.as_ref().unwrap_or(&empty_profile);
 
     let feed = url::with_query(
         "/feeds/search.atom",
@@ -110,22 +110,22 @@ pub(crate) fn page(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Html {
                     }
                     a.button.second href=(frame.url("/report", [("agency", &*id)])) { (frame.text(msg::MORE_INSIGHT)) }
                 }
-                (super::annual_report::sheet(frame, &shown.year))
-                (notes::section(frame, TO_AGENCY, &[("about", &id)], &shown.requests))
-                (notes::section(frame, BY_AGENCY, &[("agency", &id)], &shown.published))
+                (super::annual_report::sheet(frame, &view.year))
+                (notes::section(frame, TO_AGENCY, &[("about", &id)], &view.requests))
+                (notes::section(frame, BY_AGENCY, &[("agency", &id)], &view.published))
                 p { a href=(feed) rel="nofollow" { (frame.text(general::FOLLOW_AGENCY)) } }
-                (dependants(frame, &shown.dependants))
-                (for_checkers(frame, &id, agency))
+                (dependants(frame, &view.dependants))
+                (technical_details(frame, &id, agency))
             }
             aside aria-label=(frame.text(general::ABOUT)) {
-                (freshness(frame, shown, now))
-                (used(frame, &id, shown.used))
+                (freshness(frame, view, now))
+                (usage_section(frame, &id, view.used))
                 (contact(frame, agency, profile))
-                (nodes(frame, shown, now))
+                (node_status(frame, view, now))
             }
         }
     };
-    frame.around(&agency.name, &head, &main)
+    frame.in_layout(&agency.name, &head, &main)
 }
 
 fn dependants(frame: &Frame, sentences: &[Sentence]) -> Html {
@@ -153,9 +153,9 @@ fn description(frame: &Frame, profile: &AgencyProfile) -> Html {
 const DESCRIPTION_BYTES_MAX: usize = 1_500;
 
 /// States when the catalogue was last confirmed, and when the next confirmation is due.
-fn freshness(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Html {
+fn freshness(frame: &Frame, view: &AgencyView, now: Timestamp) -> Html {
     let language = frame.language;
-    let agency = &shown.year.agency;
+    let agency = &view.year.agency;
     html! {
         section {
             h2 { (frame.text(msg::FRESHNESS)) }
@@ -163,26 +163,26 @@ fn freshness(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Html {
                 None => p { (frame.text(msg::NOT_CONFIRMED)) },
                 Some(at) => p { (frame.text(msg::CONFIRMED_AT)) " " (when(language, at, now)) "." },
             }
-            @if let Some(by) = agency.confirm_by {
-                @let name = if by < now { msg::CONFIRM_BY_PAST } else { msg::CONFIRM_BY };
-                p { (frame.text(name)) " " (when(language, by, now)) "." }
+            @if let Some(deadline) = agency.confirm_by {
+                @let label = if deadline < now { msg::CONFIRM_BY_PAST } else { msg::CONFIRM_BY };
+                p { (frame.text(label)) " " (when(language, deadline, now)) "." }
             }
-            (recent_changes(frame, shown, now))
+            (recent_changes(frame, view, now))
         }
     }
 }
 
 /// Summarises the changes in the last 30 days, or since counting began if that is later.
-fn recent_changes(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Html {
+fn recent_changes(frame: &Frame, view: &AgencyView, now: Timestamp) -> Html {
     let language = frame.language;
-    let Some(since) = shown.counted_since else {
+    let Some(since) = view.counted_since else {
         return html! { p.quiet { (frame.text(msg::LATELY_UNKNOWN)) } };
     };
-    let whole = Day::of(now).number().saturating_sub(since.number()) >= 30;
-    let churn = shown.recent_changes;
+    let covers_30_days = Day::of(now).number().saturating_sub(since.number()) >= 30;
+    let churn = view.recent_changes;
     html! {
         p {
-            @if whole { (frame.text(msg::LATELY)) ": " } @else {
+            @if covers_30_days { (frame.text(msg::LATELY)) ": " } @else {
                 (frame.text(msg::LATELY_SINCE)) " " (since.long(language)) ": "
             }
             @if churn.total() == 0 { (frame.text(msg::LATELY_NOTHING)) } @else {
@@ -196,7 +196,7 @@ fn recent_changes(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Html {
 }
 
 /// Shows the usage count.
-fn used(frame: &Frame, id: &str, used: UsageTotals) -> Html {
+fn usage_section(frame: &Frame, id: &str, used: UsageTotals) -> Html {
     html! {
         @if used.uses.total() > 0 { section {
             h2 { (frame.text(uses::TITLE)) }
@@ -243,16 +243,16 @@ fn contact(frame: &Frame, agency: &AgencySummary, profile: &AgencyProfile) -> Ht
 const CONTACTS_SHOWN: usize = 3;
 
 /// Shows whether this node can reach the agency's nodes.
-fn nodes(frame: &Frame, shown: &AgencyView, now: Timestamp) -> Html {
+fn node_status(frame: &Frame, view: &AgencyView, now: Timestamp) -> Html {
     html! {
         section {
             h2 { (frame.text(msg::ITS_NODE)) }
-            @if shown.year.agency.own {
+            @if view.year.agency.own {
                 p { (frame.text(msg::NODE_OWN)) }
-            } @else if shown.nodes.is_empty() {
+            } @else if view.nodes.is_empty() {
                 p { (frame.text(msg::NODE_UNKNOWN)) }
             } @else {
-                @for node in shown.nodes.iter().take(NODES_SHOWN) { p { (node_state(frame, node, now)) } }
+                @for node in view.nodes.iter().take(NODES_SHOWN) { p { (node_state(frame, node, now)) } }
                 p.quiet { (frame.text(msg::NODE_CLAIM)) }
             }
         }
@@ -271,7 +271,8 @@ fn node_state(frame: &Frame, node: &KnownNode, now: Timestamp) -> Html {
                     @if let Some(at) = reached {
                         (frame.text(msg::NODE_REACHED)) " " (when(language, at, now)) ". "
                     }
-                    @if let Some(at) = failed.filter(|at| Some(*at) > reached) {
+                    // A failure matters only if the node has not been reached since.
+                    @if failed > reached && let Some(at) = failed {
                         (frame.text(msg::NODE_FAILED)) " " (when(language, at, now)) "."
                     }
                 },
@@ -280,7 +281,7 @@ fn node_state(frame: &Frame, node: &KnownNode, now: Timestamp) -> Html {
     }
 }
 
-fn for_checkers(frame: &Frame, id: &str, agency: &AgencySummary) -> Html {
+fn technical_details(frame: &Frame, id: &str, agency: &AgencySummary) -> Html {
     html! {
         details.checkers {
             summary { (frame.text(general::TECHNICAL)) }

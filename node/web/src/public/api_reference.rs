@@ -21,9 +21,9 @@ static DOCUMENT: LazyLock<Value> =
 pub(crate) async fn page(app: App, request: PageRequest) -> Response {
     let has_sql = app.sql.check_available().is_ok();
     let entry = form_urlencoded::parse(request.query.as_bytes())
-        .find_map(|(kind, name)| entry(&kind, &name));
+        .find_map(|(kind, name)| find_entry(&kind, &name));
 
-    let shown = request.show(app, move |index, frame| {
+    let rendering = request.show(app, move |index, frame| {
         if let Some((title, entry)) = entry {
             let main = html! {
                 div.wide.api lang="en" {
@@ -32,7 +32,7 @@ pub(crate) async fn page(app: App, request: PageRequest) -> Response {
                     (entry)
                 }
             };
-            return Ok(frame.around(&title, &html! {}, &main));
+            return Ok(frame.in_layout(&title, &html! {}, &main));
         }
 
         let main = html! {
@@ -46,27 +46,27 @@ pub(crate) async fn page(app: App, request: PageRequest) -> Response {
                 (reference(&DOCUMENT))
             }
         };
-        Ok(frame.around("HTTP API", &html! {}, &main))
+        Ok(frame.in_layout("HTTP API", &html! {}, &main))
     });
-    shown.await
+    rendering.await
 }
 
-fn text(value: &Value) -> &str {
+fn as_str(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }
 
-fn items(list: &Value) -> &[Value] {
+fn as_array(list: &Value) -> &[Value] {
     list.as_array().map_or_default(Vec::as_slice)
 }
 
-fn fields(object: &Value) -> impl Iterator<Item = (&String, &Value)> {
+fn object_entries(object: &Value) -> impl Iterator<Item = (&String, &Value)> {
     object.as_object().into_iter().flatten()
 }
 
 /// Shows a description, with its paragraphs and its code spans.
 fn prose(description: &Value) -> Html {
     html! {
-        @for paragraph in text(description).split("\n\n").filter(|paragraph| !paragraph.is_empty()) {
+        @for paragraph in as_str(description).split("\n\n").filter(|paragraph| !paragraph.is_empty()) {
             p {
                 @for (index, part) in paragraph.split('`').enumerate() {
                     @if index % 2 == 1 { code { (part) } } @else { (part) }
@@ -78,24 +78,24 @@ fn prose(description: &Value) -> Html {
 
 /// Returns each operation, after its method and path.
 fn operations(document: &Value) -> impl Iterator<Item = (String, &Value)> {
-    fields(&document["paths"]).flat_map(|(path, methods)| {
-        fields(methods).map(move |(method, described)| {
+    object_entries(&document["paths"]).flat_map(|(path, methods)| {
+        object_entries(methods).map(move |(method, described)| {
             (format!("{} {path}", method.to_uppercase()), described)
         })
     })
 }
 
 fn summary(operation: &Value) -> String {
-    text(&operation["summary"]).replace('`', "")
+    as_str(&operation["summary"]).replace('`', "")
 }
 
 /// Returns the title and the content of one operation or type.
-fn entry(kind: &str, name: &str) -> Option<(String, Html)> {
+fn find_entry(kind: &str, name: &str) -> Option<(String, Html)> {
     match kind {
         "operation" => {
-            let (route, found) =
-                operations(&DOCUMENT).find(|(_, described)| described["operationId"] == name)?;
-            Some((summary(found), operation(&route, found)))
+            let (route, operation) =
+                operations(&DOCUMENT).find(|(_, candidate)| candidate["operationId"] == name)?;
+            Some((summary(operation), operation_details(&route, operation)))
         }
         "type" => {
             let schema = DOCUMENT.pointer("/components/schemas")?.get(name)?;
@@ -107,11 +107,11 @@ fn entry(kind: &str, name: &str) -> Option<(String, Html)> {
 
 fn reference(document: &Value) -> Html {
     let mut by_tag: BTreeMap<&str, Vec<Html>> = BTreeMap::new();
-    for (route, described) in operations(document) {
-        let id = text(&described["operationId"]);
-        by_tag.entry(text(&described["tags"][0])).or_default().push(html! {
+    for (route, operation) in operations(document) {
+        let id = as_str(&operation["operationId"]);
+        by_tag.entry(as_str(&operation["tags"][0])).or_default().push(html! {
             li id={ "op-" (id) } {
-                a href={ "/api?operation=" (id) } { code { (route) } } " " (summary(described))
+                a href={ "/api?operation=" (id) } { code { (route) } } " " (summary(operation))
             }
         });
     }
@@ -128,15 +128,15 @@ fn reference(document: &Value) -> Html {
         }
         h3 #types { "Types" }
         ul.entries.types {
-            @for (name, _) in fields(&document["components"]["schemas"]) {
+            @for (name, _) in object_entries(&document["components"]["schemas"]) {
                 li id={ "type-" (name) } { a href={ "/api?type=" (name) } { (name) } }
             }
         }
     }
 }
 
-fn operation(route: &str, operation: &Value) -> Html {
-    let parameters = items(&operation["parameters"]);
+fn operation_details(route: &str, operation: &Value) -> Html {
+    let parameters = as_array(&operation["parameters"]);
     html! {
         section {
             pre.line { (route) }
@@ -149,47 +149,47 @@ fn operation(route: &str, operation: &Value) -> Html {
                 dl {
                     @for parameter in parameters {
                         dt {
-                            code { (text(&parameter["name"])) } " " (type_name(&parameter["schema"]))
-                            ", in the " (text(&parameter["in"]))
+                            code { (as_str(&parameter["name"])) } " " (type_name(&parameter["schema"]))
+                            ", in the " (as_str(&parameter["in"]))
                             @if parameter["required"] == true { ", required" }
                         }
                         dd { (prose(&parameter["description"])) }
                     }
                 }
             }
-            @if let Some(body) = operation.get("requestBody") { h2 { "Request body" } (content(body)) }
+            @if let Some(body) = operation.get("requestBody") { h2 { "Request body" } (body_description(body)) }
             h2 { "Responses" }
             dl {
-                @for (status, response) in fields(&operation["responses"]) {
+                @for (status, response) in object_entries(&operation["responses"]) {
                     dt { code { (status) } }
-                    dd { (content(response)) }
+                    dd { (body_description(response)) }
                 }
             }
         }
     }
 }
 
-fn content(body: &Value) -> Html {
+fn body_description(body: &Value) -> Html {
     html! {
         (prose(&body["description"]))
-        @for (media_type, content) in fields(&body["content"]) {
+        @for (media_type, content) in object_entries(&body["content"]) {
             p { code { (media_type) } ": " (type_name(&content["schema"])) }
         }
     }
 }
 
 fn alternatives(schema: &Value) -> Vec<&Value> {
-    items(&schema["oneOf"]).iter().chain(items(&schema["anyOf"])).collect()
+    as_array(&schema["oneOf"]).iter().chain(as_array(&schema["anyOf"])).collect()
 }
 
 /// Shows the fields of a type, or else its values.
 fn definition(schema: &Value) -> Html {
     let is_required =
-        |name: &str| items(&schema["required"]).iter().any(|required| required == name);
+        |name: &str| as_array(&schema["required"]).iter().any(|required| required == name);
     html! {
-        @if fields(&schema["properties"]).next().is_some() {
+        @if object_entries(&schema["properties"]).next().is_some() {
             dl {
-                @for (name, field) in fields(&schema["properties"]) {
+                @for (name, field) in object_entries(&schema["properties"]) {
                     dt { code { (name) } " " (type_name(field)) @if !is_required(name) { ", optional" } }
                     dd { (prose(&field["description"])) }
                 }
@@ -209,24 +209,24 @@ fn definition(schema: &Value) -> Html {
 }
 
 fn type_name(schema: &Value) -> Html {
-    let words = |list: &Value| {
-        let words = items(list).iter().map(|word| word.to_string().replace('"', ""));
-        words.collect::<Vec<_>>().join(" | ")
+    let join_values = |list: &Value| {
+        let join_values = as_array(list).iter().map(|word| word.to_string().replace('"', ""));
+        join_values.collect::<Vec<_>>().join(" | ")
     };
     html! {
-        @if let Some((_, name)) = text(&schema["$ref"]).rsplit_once('/') {
+        @if let Some((_, name)) = as_str(&schema["$ref"]).rsplit_once('/') {
             a href={ "/api?type=" (name) } { (name) }
         } @else if let Some(item) = schema.get("items") {
             "list of " (type_name(item))
         } @else if schema["additionalProperties"].is_object() {
             "map of " (type_name(&schema["additionalProperties"]))
         } @else if let Some(values) = schema.get("enum") {
-            (words(values))
+            (join_values(values))
         } @else if schema["format"] == "binary" {
             "bytes"
         } @else {
             // `type` is either a string or a list of strings, so one of these two is empty.
-            (text(&schema["type"])) (words(&schema["type"]))
+            (as_str(&schema["type"])) (join_values(&schema["type"]))
             @for (index, alternative) in alternatives(schema).into_iter().enumerate() {
                 @if index > 0 { " | " } (type_name(alternative))
             }

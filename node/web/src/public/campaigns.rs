@@ -10,7 +10,7 @@ use maud::{Html, html};
 use super::members::contacts_url;
 use super::specification::{and_more, coverage};
 use super::statistics::{figure, month};
-use super::table::{cut, number, pages};
+use super::table::{number, pages, truncate};
 use crate::components::chart::{self, Chart, Series};
 use crate::components::layout::Frame;
 use crate::components::map::{self, MapData};
@@ -25,19 +25,19 @@ const MISSING_MAX: usize = 400;
 const MONTHS_MAX: usize = 24;
 
 /// Lists the campaigns, if there are any, without the first `after`.
-pub(crate) fn list(frame: &Frame, all: &[CampaignSummary], after: usize) -> Html {
-    let address = |after: usize| {
+pub(crate) fn list(frame: &Frame, campaigns: &[CampaignSummary], after: usize) -> Html {
+    let page_url = |after: usize| {
         frame.url("/specifications", [("campaigns", &*after.to_string())]) + "#campaigns"
     };
-    let shown = after.min(all.len())..after.saturating_add(LISTED).min(all.len());
+    let shown = after.min(campaigns.len())..after.saturating_add(LISTED).min(campaigns.len());
     html! {
-        @if !all.is_empty() { section #campaigns {
+        @if !campaigns.is_empty() { section #campaigns {
             h2 { (frame.text(msg::CAMPAIGNS)) }
             p { (frame.text(msg::CAMPAIGNS_TEXT)) }
-            ul.specifications { @for campaign in all.iter().skip(after).take(LISTED) {
+            ul.specifications { @for campaign in campaigns.iter().skip(after).take(LISTED) {
                 li { h3 { (link(frame, campaign)) } (facts(frame, campaign)) }
             } }
-            @if all.len() > LISTED { (pages(frame, shown, all.len(), LISTED, address)) }
+            @if campaigns.len() > LISTED { (pages(frame, shown, campaigns.len(), LISTED, page_url)) }
         } }
     }
 }
@@ -59,7 +59,7 @@ fn facts(frame: &Frame, campaign: &CampaignSummary) -> Html {
             strong { (frame.text(if has_ended { msg::ENDED } else { msg::DEADLINE })) " " (campaign.deadline) } " · "
             (frame.text(if campaign.municipalities { msg::FOR_MUNICIPALITIES } else { msg::FOR_ALL })) " · "
             (frame.text(msg::ANNOUNCED_BY)) " "
-            a href=(frame.path(&format!("/agency/{}", campaign.agency))) { (cut(&campaign.agency_name)) }
+            a href=(frame.path(&format!("/agency/{}", campaign.agency))) { (truncate(&campaign.agency_name)) }
         }
     }
 }
@@ -68,16 +68,18 @@ pub(crate) async fn page(app: App, id: PathId, request: PageRequest) -> PageResu
     let after = request.parse(|query| query.parsed("after", "a number"))?.unwrap_or_default();
     let campaign = app.campaign(&id?.0).await?;
     Ok(request
-        .show(app, move |index, frame| Ok(show(frame, &*index.campaign_progress(campaign)?, after)))
+        .show(app, move |index, frame| {
+            Ok(progress_page(frame, &*index.campaign_progress(campaign)?, after))
+        })
         .await)
 }
 
-fn show(frame: &Frame, progress: &CampaignProgress, after: usize) -> Html {
+fn progress_page(frame: &Frame, progress: &CampaignProgress, after: usize) -> Html {
     let CampaignProgress { campaign, joined, missing, outside, describing, listed, .. } = progress;
-    let count = |label, parties: &[CampaignParty]| {
+    let count_figure = |label, parties: &[CampaignParty]| {
         figure(frame.text(label), &number(frame, parties.len()), &html! {})
     };
-    let absent: Vec<_> = outside
+    let absent_municipalities: Vec<_> = outside
         .iter()
         .filter_map(|party| municipalities::of_label(party.municipality.as_ref()?))
         .collect();
@@ -89,15 +91,15 @@ fn show(frame: &Frame, progress: &CampaignProgress, after: usize) -> Html {
             (facts(frame, campaign))
             @for line in campaign.description.lines().filter(|line| !line.trim().is_empty()) { p { (line) } }
             dl.figures {
-                (count(msg::JOINED, joined)) (count(msg::MISSING, missing))
-                @if !listed.is_empty() { (count(listings::IN_CAMPAIGN, listed)) }
-                @if campaign.municipalities { (count(msg::OUTSIDE, outside)) }
+                (count_figure(msg::JOINED, joined)) (count_figure(msg::MISSING, missing))
+                @if !listed.is_empty() { (count_figure(listings::IN_CAMPAIGN, listed)) }
+                @if campaign.municipalities { (count_figure(msg::OUTSIDE, outside)) }
             }
             p.options {
                 a href=(frame.url("/share/suggestions/start", [("id", &*campaign.specification)])) { (frame.text(msg::JOIN)) }
                 a href=(frame.path(&format!("/specification/{}", campaign.specification))) { (frame.text(msg::SEE_TABLE)) }
             }
-            @if let Some(data) = regions(frame, progress) { (map::figure(frame, &data, None)) }
+            @if let Some(data) = stage_map(frame, progress) { (map::figure(frame, &data, None)) }
             (over_time(frame, joined))
             div.halves {
                 section #joined {
@@ -117,17 +119,18 @@ fn show(frame: &Frame, progress: &CampaignProgress, after: usize) -> Html {
                         p { (and_more(frame, describing.len().saturating_sub(LISTED))) }
                     }
                     (missing_members(frame, campaign, missing))
-                    (only_listed(frame, listed))
-                    @if !absent.is_empty() { details.remarks { summary { (frame.text(msg::OUTSIDE)) } (coverage::counties(&absent)) } }
+                    (listed_organisations(frame, listed))
+                    @if !absent_municipalities.is_empty() { details.remarks { summary { (frame.text(msg::OUTSIDE)) } (coverage::counties(&absent_municipalities)) } }
                 }
             }
         }
     };
-    frame.around(&campaign.title, &html! {}, &main)
+    frame.in_layout(&campaign.title, &html! {}, &main)
 }
 
 fn missing_members(frame: &Frame, campaign: &CampaignSummary, missing: &[CampaignParty]) -> Html {
-    let names: Vec<_> = missing.iter().take(MISSING_MAX).map(|party| cut(&party.name)).collect();
+    let names: Vec<_> =
+        missing.iter().take(MISSING_MAX).map(|party| truncate(&party.name)).collect();
     let download = contacts_url(frame, &format!("/api/v1/campaigns/{}/missing.csv", campaign.id));
     html! {
         @if !names.is_empty() {
@@ -146,7 +149,7 @@ fn missing_members(frame: &Frame, campaign: &CampaignSummary, missing: &[Campaig
 }
 
 /// Names the organisations whose tables a member lists, and which could be invited.
-fn only_listed(frame: &Frame, listed: &[CampaignParty]) -> Html {
+fn listed_organisations(frame: &Frame, listed: &[CampaignParty]) -> Html {
     html! {
         @if !listed.is_empty() {
             h2 #listed { (frame.text(listings::IN_CAMPAIGN)) }
@@ -154,7 +157,7 @@ fn only_listed(frame: &Frame, listed: &[CampaignParty]) -> Html {
             p {
                 @for (place, party) in listed.iter().take(MISSING_MAX).enumerate() {
                     @if place > 0 { ", " }
-                    (cut(&party.name))
+                    (truncate(&party.name))
                 }
                 (and_more(frame, listed.len().saturating_sub(MISSING_MAX)))
             }
@@ -165,15 +168,15 @@ fn only_listed(frame: &Frame, listed: &[CampaignParty]) -> Html {
 fn participant(frame: &Frame, party: &CampaignParty) -> Html {
     html! {
         @if let Some(id) = &party.dataset {
-            a href=(frame.path(&format!("/dataset/{id}"))) { (cut(&party.name)) }
+            a href=(frame.path(&format!("/dataset/{id}"))) { (truncate(&party.name)) }
         }
         @if let Some(since) = &party.since { ", " (month(frame.language, since)) }
-        @if let Some(via) = &party.via { ", " (frame.text(general::PASSED_ON_BY)) " " (cut(via)) }
+        @if let Some(via) = &party.via { ", " (frame.text(general::PASSED_ON_BY)) " " (truncate(via)) }
     }
 }
 
 /// Colours the municipalities by their part, if the campaign concerns any.
-fn regions(frame: &Frame, progress: &CampaignProgress) -> Option<MapData> {
+fn stage_map(frame: &Frame, progress: &CampaignProgress) -> Option<MapData> {
     let CampaignProgress { joined, missing, outside, listed, .. } = progress;
     // Each number is a stage, which selects a colour on the map.
     let groups = [
@@ -210,14 +213,16 @@ fn regions(frame: &Frame, progress: &CampaignProgress) -> Option<MapData> {
 
 fn over_time(frame: &Frame, joined: &[CampaignParty]) -> Html {
     let mut day = Day::of(now());
-    let mut names = Vec::new();
+    let mut month_names = Vec::new();
     let mut counts = Vec::new();
     // Go back one month at a time, to the last month in which nobody had joined.
-    while names.len() < MONTHS_MAX && counts.first() != Some(&0) {
-        let name = format!("{:.7}", day.to_string());
-        let joined_by_then = joined.iter().filter(|party| party.since.as_ref() <= Some(&name));
+    while month_names.len() < MONTHS_MAX && counts.first() != Some(&0) {
+        // The first seven characters of a date are its year and its month.
+        let year_month = format!("{:.7}", day.to_string());
+        let joined_by_then =
+            joined.iter().filter(|party| party.since.as_ref() <= Some(&year_month));
         counts.insert(0, joined_by_then.count() as u64);
-        names.insert(0, month(frame.language, &name));
+        month_names.insert(0, month(frame.language, &year_month));
         day = day.month_begin().before(1);
     }
 
@@ -226,17 +231,17 @@ fn over_time(frame: &Frame, joined: &[CampaignParty]) -> Html {
         id: "progress",
         title: frame.text(msg::JOINED_CHART),
         description: frame.text(msg::IN_TABLE).to_owned(),
-        marks: chart::marks(&names),
+        marks: chart::marks(&month_names),
         language: frame.language,
         series: vec![Series { label: frame.text(msg::JOINED), values }],
     };
 
     html! {
-        @if names.len() > 1 {
+        @if month_names.len() > 1 {
             (chart.columns())
             details.numbers {
                 summary { (frame.text(msg::CHART_VALUES)) }
-                ul { @for (name, count) in names.iter().zip(counts) { li { (name) ": " (count) } } }
+                ul { @for (year_month, count) in month_names.iter().zip(counts) { li { (year_month) ": " (count) } } }
             }
         }
     }

@@ -47,7 +47,7 @@ pub(crate) fn page(
                 }
                 (applicants(frame, &report.applications))
                 section { (members(frame, report, charter)) }
-                (decided(frame, report, outcomes))
+                (decided_motions(frame, report, outcomes))
             }
             section #invite {
                 h2 { (frame.text(msg::INVITE)) }
@@ -63,7 +63,7 @@ pub(crate) fn page(
     let head = html! {
         link rel="alternate" type="application/atom+xml" title=(title) href=(feed);
     };
-    frame.around(title, &head, &main)
+    frame.in_layout(title, &head, &main)
 }
 
 /// States whether the federation is open or has a charter, and warns if it is unfounded or has
@@ -88,7 +88,8 @@ pub(crate) fn state(frame: &Frame, report: &CouncilReport) -> Html {
 fn charter(frame: &Frame, charter: &CharterView) -> Html {
     let seats = charter.seats.len();
     let unit = frame.text(if seats == 1 { msg::OF_ONE_SEAT } else { msg::OF_SEATS });
-    let of_seats = |needed: u16| format!("{needed} {} {seats} {unit}", frame.text(general::OF));
+    let votes_of_seats =
+        |needed: u16| format!("{needed} {} {seats} {unit}", frame.text(general::OF));
     let readers = if charter.guests_read { msg::ANYBODY } else { msg::MEMBERS_ONLY };
 
     html! {
@@ -97,19 +98,19 @@ fn charter(frame: &Frame, charter: &CharterView) -> Html {
             p { (frame.text(msg::PURPOSE)) ": " (charter.purpose) }
         }
         dl.counts {
-            (pair(frame, general::VERSION, &format!("{} {} {}", charter.number, frame.text(general::FROM), day(frame, charter.issued_at))))
-            (pair(frame, msg::ADMITS, &of_seats(charter.admit)))
-            (pair(frame, msg::REVOKES, &of_seats(charter.revoke)))
-            (pair(frame, msg::AMENDS, &of_seats(charter.amend)))
-            (pair(frame, msg::READERS, frame.text(readers)))
-            (pair(frame, msg::RECORDS, &frame.language.number(charter.records_max)))
-            (pair(frame, msg::REVIEW, &day(frame, charter.review_by)))
+            (labelled_value(frame, general::VERSION, &format!("{} {} {}", charter.number, frame.text(general::FROM), day(frame, charter.issued_at))))
+            (labelled_value(frame, msg::ADMITS, &votes_of_seats(charter.admit)))
+            (labelled_value(frame, msg::REVOKES, &votes_of_seats(charter.revoke)))
+            (labelled_value(frame, msg::AMENDS, &votes_of_seats(charter.amend)))
+            (labelled_value(frame, msg::READERS, frame.text(readers)))
+            (labelled_value(frame, msg::RECORDS, &frame.language.number(charter.records_max)))
+            (labelled_value(frame, msg::REVIEW, &day(frame, charter.review_by)))
         }
         p { (frame.text(msg::COUNCIL)) ":" }
         ul {
             @for seat in &charter.seats {
                 li {
-                    (agency(frame, &seat.agency.to_string(), &seat.name))
+                    (agency_link(frame, &seat.agency.to_string(), &seat.name))
                     @match seat.has_founded {
                         Some(true) => { " · " (frame.text(msg::SIGNED)) },
                         Some(false) => { " · " (frame.text(msg::NOT_SIGNED)) },
@@ -121,11 +122,11 @@ fn charter(frame: &Frame, charter: &CharterView) -> Html {
     }
 }
 
-fn pair(frame: &Frame, name: Words, value: &str) -> Html {
+fn labelled_value(frame: &Frame, name: Words, value: &str) -> Html {
     html! { div { dt { (frame.text(name)) } dd { (value) } } }
 }
 
-fn agency(frame: &Frame, id: &str, name: &str) -> Html {
+fn agency_link(frame: &Frame, id: &str, name: &str) -> Html {
     html! { a href=(frame.path(&format!("/agency/{id}"))) { (name) } }
 }
 
@@ -136,7 +137,7 @@ fn members(frame: &Frame, report: &CouncilReport, charter: &CharterView) -> Html
         (scrolling_table(frame, columns.map(Plain), &html! {
             @for member in &report.members {
                 tr {
-                    th scope="row" { (agency(frame, &member.agency.to_string(), &member.name)) }
+                    th scope="row" { (agency_link(frame, &member.agency.to_string(), &member.name)) }
                     td {
                         (standing(frame, member))
                         @if charter.seats.iter().any(|seat| seat.agency == member.agency) {
@@ -153,7 +154,7 @@ fn members(frame: &Frame, report: &CouncilReport, charter: &CharterView) -> Html
 
 /// Shows a member's current standing.
 pub(crate) fn standing(frame: &Frame, member: &MemberView) -> Html {
-    let (label, records) = match (member.standing, member.disposition) {
+    let (label, fate_of_records) = match (member.standing, member.disposition) {
         (StandingView::Member, _) => (msg::MEMBER, None),
         (StandingView::Suspended, _) => (msg::SUSPENDED, None),
         (StandingView::Resigned, _) => (msg::RESIGNED, None),
@@ -161,7 +162,7 @@ pub(crate) fn standing(frame: &Frame, member: &MemberView) -> Html {
     };
     html! {
         (frame.text(label))
-        @if let Some(records) = records { span.quiet { ". " (frame.text(records)) } }
+        @if let Some(fate_of_records) = fate_of_records { span.quiet { ". " (frame.text(fate_of_records)) } }
         @if let Some(at) = member.resigned_at { " " (day(frame, at)) }
     }
 }
@@ -210,28 +211,28 @@ fn applicants(frame: &Frame, applications: &[ApplicationView]) -> Html {
 }
 
 /// Shows an applicant's self-declared details.
-fn applicant(frame: &Frame, one: &ApplicationView) -> Html {
+fn applicant(frame: &Frame, application: &ApplicationView) -> Html {
     html! {
-        strong { (one.name) } " "
-        (number(frame, &one.organisation_number, one.organisation_number_is_sound)) " "
-        (domain(frame, &one.domain, one.domain_check.as_ref()))
-        span.quiet { " " (frame.text(general::SINCE)) " " (day(frame, one.since)) }
+        strong { (application.name) } " "
+        (number(frame, &application.organisation_number, application.organisation_number_is_sound)) " "
+        (domain(frame, &application.domain, application.domain_check.as_ref()))
+        span.quiet { " " (frame.text(general::SINCE)) " " (day(frame, application.since)) }
     }
 }
 
 fn open_motions(frame: &Frame, report: &CouncilReport) -> Html {
-    let open = || report.motions.iter().filter(|one| one.progress == MotionProgress::Open);
+    let open = || report.motions.iter().filter(|entry| entry.progress == MotionProgress::Open);
     html! {
         @if open().next().is_none() { p { (frame.text(msg::NO_MOTIONS)) } }
-        @for one in open().rev().take(SHOWN_MAX) { (motion(frame, one, None)) }
+        @for entry in open().rev().take(SHOWN_MAX) { (motion(frame, entry, None)) }
         (more_motions(frame, open().count()))
     }
 }
 
 /// Shows a motion, its state and its votes.
-pub(crate) fn motion(frame: &Frame, one: &MotionView, outcome: Option<&str>) -> Html {
-    let label = motion_name(one.kind);
-    let progress = match (outcome, one.progress) {
+pub(crate) fn motion(frame: &Frame, motion: &MotionView, outcome: Option<&str>) -> Html {
+    let label = motion_name(motion.kind);
+    let progress = match (outcome, motion.progress) {
         (Some("superseded"), _) => msg::SUPERSEDED,
         (Some("withdrawn"), _) => msg::WITHDRAWN,
         (Some("expired"), _) => msg::EXPIRED,
@@ -242,33 +243,33 @@ pub(crate) fn motion(frame: &Frame, one: &MotionView, outcome: Option<&str>) -> 
 
     html! {
         div.motion {
-            h3 { (frame.text(label)) " " (one.name) }
+            h3 { (frame.text(label)) " " (motion.name) }
             p {
                 span.tag { (frame.text(progress)) } " "
-                span.quiet { (day(frame, one.issued_at)) }
+                span.quiet { (day(frame, motion.issued_at)) }
             }
-            @if let Some(disposition) = one.disposition { p { (frame.text(of_records(disposition))) } }
-            @if let Some(records) = one.records_max {
+            @if let Some(disposition) = motion.disposition { p { (frame.text(of_records(disposition))) } }
+            @if let Some(records) = motion.records_max {
                 p { (frame.text(msg::MOST_RECORDS)) ": " (frame.language.number(records)) }
             }
-            @if !one.reason.is_empty() { blockquote { (one.reason) } }
-            @if !one.ends.is_empty() { (ends(frame, &one.ends)) }
-            (votes(frame, msg::FOR, &one.votes_for, Some(one.needed)))
-            @if let Some(needed) = one.needed_of_next {
-                (votes(frame, msg::NEXT_COUNCIL, &one.votes_of_next, Some(needed)))
+            @if !motion.reason.is_empty() { blockquote { (motion.reason) } }
+            @if !motion.ends.is_empty() { (ends(frame, &motion.ends)) }
+            (votes(frame, msg::FOR, &motion.votes_for, Some(motion.needed)))
+            @if let Some(needed) = motion.needed_of_next {
+                (votes(frame, msg::NEXT_COUNCIL, &motion.votes_of_next, Some(needed)))
             }
-            @if !one.votes_against.is_empty() {
-                (votes(frame, msg::AGAINST, &one.votes_against, None))
+            @if !motion.votes_against.is_empty() {
+                (votes(frame, msg::AGAINST, &motion.votes_against, None))
             }
-            @if !one.awaited.is_empty() { p { (awaited(frame, one)) } }
+            @if !motion.awaited.is_empty() { p { (awaited(frame, motion)) } }
             details.checkers {
                 summary { (frame.text(general::TECHNICAL)) }
                 p {
-                    (frame.text(msg::MOTION_ID)) ": " code { (one.id.short()) }
-                    @if let Some(agency) = one.agency { ", " (frame.text(msg::AGENCY_ID)) ": " code { (agency.short()) } }
+                    (frame.text(msg::MOTION_ID)) ": " code { (motion.id.short()) }
+                    @if let Some(agency) = motion.agency { ", " (frame.text(msg::AGENCY_ID)) ": " code { (agency.short()) } }
                 }
             }
-            @if let Some(next) = &one.charter {
+            @if let Some(next) = &motion.charter {
                 details {
                     summary { (frame.text(msg::CHARTER)) }
                     (charter(frame, next))
@@ -289,10 +290,10 @@ pub(crate) fn ends(frame: &Frame, ends: &[EndedView]) -> Html {
 }
 
 /// States how many more votes a motion needs, and who has yet to vote.
-pub(crate) fn awaited(frame: &Frame, one: &MotionView) -> Html {
-    let names: Vec<&str> = one.awaited.iter().map(|seat| seat.name.as_str()).collect();
+pub(crate) fn awaited(frame: &Frame, motion: &MotionView) -> Html {
+    let names: Vec<&str> = motion.awaited.iter().map(|seat| seat.name.as_str()).collect();
     html! {
-        (frame.text(msg::VOTES_MISSING)) ": " (one.missing()) ". "
+        (frame.text(msg::VOTES_MISSING)) ": " (motion.missing()) ". "
         (frame.text(msg::CAN_VOTE)) ": " (names.join(", ")) "."
     }
 }
@@ -308,7 +309,7 @@ fn votes(frame: &Frame, name: Words, votes: &[VoteView], needed: Option<u64>) ->
     }
 }
 
-fn decided(frame: &Frame, report: &CouncilReport, outcomes: &MotionOutcomes) -> Html {
+fn decided_motions(frame: &Frame, report: &CouncilReport, outcomes: &MotionOutcomes) -> Html {
     let ended = || report.motions.iter().filter(|entry| entry.progress != MotionProgress::Open);
     html! {
         @if ended().next().is_some() {

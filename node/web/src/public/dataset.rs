@@ -45,13 +45,13 @@ const EACH_MAX: usize = 10;
 const SHORT_DESCRIPTION_CHARS_MAX: usize = 240;
 const SHORT_DESCRIPTION_LINES_MAX: usize = 3;
 
-/// Returns the page of an entry. `for_own` is shown only to its agency's staff, `same_data` links to
-/// other publishers' data, and `known` has the notes about it.
+/// Returns the page of an entry. `staff_tools` is shown only to its agency's staff, `same_data`
+/// links to other publishers' data, and `notes` has the notes about it.
 pub(crate) fn page(
     frame: &Frame,
     view: &DatasetView,
     tables: &files::Tables,
-    (for_own, same_data, known): (Option<&Html>, &Html, &Html),
+    (staff_tools, same_data, notes): (Option<&Html>, &Html, &Html),
     used: UsageTotals,
     freshness: Option<Freshness>,
 ) -> Html {
@@ -60,15 +60,17 @@ pub(crate) fn page(
     let description = frame.language.choose_text(&view.resource.description);
     let files = files::files(frame, view, tables);
 
-    let is_long = description.is_some_and(|(text, _)| {
+    let has_long_description = description.is_some_and(|(text, _)| {
         text.chars().count() > SHORT_DESCRIPTION_CHARS_MAX
             || text.lines().count() > SHORT_DESCRIPTION_LINES_MAX
     });
 
     let has_links = distributions::has_data(view);
+    let offers_data = has_links || !view.files.is_empty();
+    let needs_jump_link = files.actions.is_empty() && has_long_description && offers_data;
     let actions = html! {
         (files.actions)
-        @if files.actions.is_empty() && is_long && (has_links || !view.files.is_empty()) {
+        @if needs_jump_link {
             div.toolbar {
                 a.main href=(if view.files.is_empty() { "#data" } else { "#files" }) { (frame.text(general::DISTRIBUTIONS)) }
             }
@@ -80,38 +82,38 @@ pub(crate) fn page(
             article {
                 p.by {
                     (frame.language.kind(summary.kind)) " · "
-                    (sender(frame, view))
+                    (publisher_and_signer(frame, view))
                 }
                 h1 lang=[lang] { (title) }
                 p.tags {
-                    @for licence in licences(frame.language, &view.resource) { (chip(frame, &licence)) }
-                    span.quiet { (dated(frame, &with_files(&view.resource, &view.files))) }
+                    @for licence in licences(frame.language, &view.resource) { (licence_tag(frame, &licence)) }
+                    span.quiet { (last_change_date(frame, &with_files(&view.resource, &view.files))) }
                     (freshness_tag(frame, freshness))
                 }
                 @if summary.provenance.stale {
                     p.warning role="note" { strong { "⚠ " (frame.text(general::STALE)) } ". " (frame.text(general::STALE_LONG)) }
                 }
-                @if is_long { (actions) }
+                @if has_long_description { (actions) }
                 @match description {
                     // The form fills in the title if the publisher writes no description.
                     Some((text, _)) if text == title => {},
                     Some((text, lang)) => div.description lang=[lang] { (prose(text)) },
                     None => div.description { p.quiet { (frame.text(general::NO_DESCRIPTION)) } },
                 }
-                @if !is_long { (actions) }
+                @if !has_long_description { (actions) }
                 (files.lead)
                 (same_data)
                 (files.list)
-                @if let Some(for_own) = for_own { (for_own) }
+                @if let Some(staff_tools) = staff_tools { (staff_tools) }
                 // A catalogue or a series has its data in its datasets.
                 @if has_links { (distributions::distributions(frame, view)) }
                 (relations::related(frame, view))
-                (known)
+                (notes)
                 details.technical #technical {
                     summary { (frame.text(general::TECHNICAL)) }
                     (files.technical)
                     (distributions::code(frame, view))
-                    (as_data(frame, view))
+                    (rdf_links(frame, view))
                     (signature(frame, view))
                 }
             }
@@ -121,15 +123,18 @@ pub(crate) fn page(
         }
     };
 
-    let id = summary.id.to_string();
-    let head = html! {
+    frame.with_image(files.image).in_layout(title, &machine_readable_head(frame, view), &main)
+}
+
+fn machine_readable_head(frame: &Frame, view: &DatasetView) -> Html {
+    let id = view.summary.id.to_string();
+    html! {
         link rel="alternate" type="text/turtle" href=(format!("/dataset/{id}.ttl"));
         link rel="alternate" type="application/rdf+xml" href=(format!("/dataset/{id}.rdf"));
         link rel="alternate" type="application/ld+json" href=(format!("/dataset/{id}.jsonld"));
         // Structured data for search engines. Browsers do not execute it.
         script type="application/ld+json" { (Html::from_already_escaped(schema_org::dataset(view, frame.language))) }
-    };
-    frame.with_image(files.image).around(title, &head, &main)
+    }
 }
 
 /// Returns the publisher's name and its language, unless the publisher is the agency that signed the
@@ -140,17 +145,19 @@ pub(crate) fn other_publisher(
 ) -> Option<(&str, Option<&str>)> {
     let name = view.summary.publisher.first()?;
     let mut agents = view.resource.publisher.iter();
-    let agent = agents.find(|agent| agent.name.iter().any(|one| one.text.trim() == name));
+    let agent =
+        agents.find(|agent| agent.name.iter().any(|translation| translation.text.trim() == name));
     agent.and_then(|agent| language.choose_text(&agent.name)).or(Some((name, None)))
 }
 
 /// Names the publisher, and the agency that signed the record if they differ.
-fn sender(frame: &Frame, view: &DatasetView) -> Html {
+fn publisher_and_signer(frame: &Frame, view: &DatasetView) -> Html {
     let summary = &view.summary;
     html! {
         @if let Some((name, lang)) = other_publisher(frame.language, view) {
             @if frame.is_listed(&summary.agency, &summary.id) {
-                a href=(super::organisations::link(frame, summary.publisher.first().map_or(name, String::as_str))) lang=[lang] { (name) }
+                @let listed_name = summary.publisher.first().map_or(name, String::as_str);
+                a href=(super::organisations::link(frame, listed_name)) lang=[lang] { (name) }
             } @else {
                 span lang=[lang] { (name) }
             }
@@ -161,7 +168,7 @@ fn sender(frame: &Frame, view: &DatasetView) -> Html {
 }
 
 /// Shows the date on which the data was modified, or else issued, according to its description.
-fn dated(frame: &Frame, resource: &Resource) -> Html {
+fn last_change_date(frame: &Frame, resource: &Resource) -> Html {
     let issued = vocabulary::issued(resource);
     match (vocabulary::changed(resource), issued) {
         (None, Some(issued)) => html! { (frame.text(msg::ISSUED)) " " (date(issued)) },
@@ -205,30 +212,34 @@ pub(crate) struct StatedLicence {
 /// Returns the licences of a resource and its distributions, each once.
 pub(crate) fn licences(language: Language, resource: &Resource) -> Vec<StatedLicence> {
     let declared = resource.distribution.iter().flat_map(|distribution| &distribution.license);
-    let mut found: Vec<StatedLicence> = Vec::new();
+    let mut distinct: Vec<StatedLicence> = Vec::new();
     for raw in resource.license.iter().chain(declared) {
-        found.extend(stated(language, raw).filter(|one| !found.contains(one)));
+        if let Some(licence) = resolve_licence(language, raw)
+            && !distinct.contains(&licence)
+        {
+            distinct.push(licence);
+        }
     }
-    found
+    distinct
 }
 
 /// Resolves a licence's label, URL and permissions. Returns `None` if no licence is stated.
-fn stated(language: Language, raw: &str) -> Option<StatedLicence> {
+fn resolve_licence(language: Language, raw: &str) -> Option<StatedLicence> {
     let licence = vocabulary::licence(raw);
-    let is_own = licence.key == OTHER;
-    let standard_iri = if is_own { None } else { vocabulary::licence_iri(raw) };
+    let is_custom = licence.key == OTHER;
+    let standard_iri = if is_custom { None } else { vocabulary::licence_iri(raw) };
     let address = standard_iri.or_else(|| Some(url::followable(raw)?.into_owned()));
-    let label = if is_own && address.is_none() {
+    let label = if is_custom && address.is_none() {
         licence.label
     } else {
         vocabulary::licence_label(&licence.key, language)
     };
     let permission = Permission::of(&licence.key);
-    let is_none = licence.key.is_empty() || licence.key == "none";
-    (!is_none).then_some(StatedLicence { label, address, permission })
+    let is_unstated = licence.key.is_empty() || licence.key == "none";
+    (!is_unstated).then_some(StatedLicence { label, address, permission })
 }
 
-fn chip(frame: &Frame, licence: &StatedLicence) -> Html {
+fn licence_tag(frame: &Frame, licence: &StatedLicence) -> Html {
     let text = html! {
         (licence.label)
         @if let Some(permission) = licence.permission { " – " (frame.text(permission.short())) }
@@ -242,7 +253,7 @@ fn chip(frame: &Frame, licence: &StatedLicence) -> Html {
 }
 
 /// Lists the licences, each with its permissions and a link to its text.
-fn terms(frame: &Frame, licences: &[StatedLicence]) -> Html {
+fn licence_terms(frame: &Frame, licences: &[StatedLicence]) -> Html {
     html! {
         @if licences.is_empty() { (frame.text(general::NO_LICENCE)) }
         @for licence in licences.iter().take(EACH_MAX) {
@@ -269,8 +280,8 @@ fn facts(frame: &Frame, view: &DatasetView, used: UsageTotals) -> Html {
         section {
             h2 { (frame.text(general::ABOUT)) }
             dl {
-                (frame.fact(general::AGENCY, sender(frame, view)))
-                (frame.fact(general::LICENCE, terms(frame, &licences)))
+                (frame.fact(general::AGENCY, publisher_and_signer(frame, view)))
+                (frame.fact(general::LICENCE, licence_terms(frame, &licences)))
                 dt { (frame.text(general::CONTACT)) }
                 dd {
                     @if resource.contact_point.is_empty() { (frame.text(general::NO_CONTACT)) }
@@ -280,18 +291,7 @@ fn facts(frame: &Frame, view: &DatasetView, used: UsageTotals) -> Html {
                     dt { (frame.text(general::MORE)) }
                     dd { @for page in resource.landing_page.iter().take(EACH_MAX) { div { (external_link::address(page)) } } }
                 }
-                @if !view.summary.themes.is_empty() {
-                    dt { (frame.text(general::THEME)) }
-                    dd {
-                        @for theme in view.summary.themes.iter().take(EACH_MAX) {
-                            div {
-                                a href=(frame.url("/search", [("theme", theme.as_str())])) {
-                                    (theme_label(frame.language, theme))
-                                }
-                            }
-                        }
-                    }
-                }
+                (theme_fact(frame, &view.summary.themes))
                 @if !keywords.is_empty() {
                     dt { (frame.text(general::KEYWORDS)) }
                     dd.tags {
@@ -304,17 +304,10 @@ fn facts(frame: &Frame, view: &DatasetView, used: UsageTotals) -> Html {
                     dt { (frame.text(general::PERIOD)) }
                     dd { @for range in resource.temporal.iter().take(EACH_MAX) { div { (period(range)) } } }
                 }
-                @let map = map::around(frame, &resource.geometry);
-                @if !resource.spatial.is_empty() || map.is_some() {
-                    dt { (frame.text(general::PLACE)) }
-                    dd {
-                        @for place in resource.spatial.iter().take(EACH_MAX) { div { (external_link::address(place)) } }
-                        @if let Some(map) = map { (map) }
-                    }
-                }
-                (codes(frame, resource))
-                (addresses(frame, msg::CONFORMS_TO, &resource.conforms_to))
-                (addresses(frame, msg::DOCUMENTATION, &resource.page))
+                (place_fact(frame, resource))
+                (vocabulary_facts(frame, resource))
+                (link_list_fact(frame, msg::CONFORMS_TO, &resource.conforms_to))
+                (link_list_fact(frame, msg::DOCUMENTATION, &resource.page))
                 @if used.uses.total() > 0 {
                     (frame.fact(uses::TITLE, usage_link(frame, used, ("dataset", &view.summary.id.to_string()))))
                 }
@@ -323,19 +316,51 @@ fn facts(frame: &Frame, view: &DatasetView, used: UsageTotals) -> Html {
     }
 }
 
-/// Shows the followable URLs under a label, as an item of a description list.
-fn addresses(frame: &Frame, name: Words, all: &[String]) -> Html {
-    let leading: Vec<_> = all.iter().filter_map(|one| url::followable(one)).collect();
+fn theme_fact(frame: &Frame, themes: &[String]) -> Html {
     html! {
-        @if !leading.is_empty() {
-            dt { (frame.text(name)) }
-            dd { @for one in leading.iter().take(EACH_MAX) { div { (external_link::address(one)) } } }
+        @if !themes.is_empty() {
+            dt { (frame.text(general::THEME)) }
+            dd {
+                @for theme in themes.iter().take(EACH_MAX) {
+                    div {
+                        a href=(frame.url("/search", [("theme", theme.as_str())])) {
+                            (theme_label(frame.language, theme))
+                        }
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn place_fact(frame: &Frame, resource: &Resource) -> Html {
+    let map = map::dataset_area(frame, &resource.geometry);
+    html! {
+        @if !resource.spatial.is_empty() || map.is_some() {
+            dt { (frame.text(general::PLACE)) }
+            dd {
+                @for place in resource.spatial.iter().take(EACH_MAX) {
+                    div { (external_link::address(place)) }
+                }
+                @if let Some(map) = map { (map) }
+            }
+        }
+    }
+}
+
+/// Shows the followable URLs under a label, as an item of a description list.
+fn link_list_fact(frame: &Frame, label: Words, urls: &[String]) -> Html {
+    let followable: Vec<_> = urls.iter().filter_map(|link| url::followable(link)).collect();
+    html! {
+        @if !followable.is_empty() {
+            dt { (frame.text(label)) }
+            dd { @for link in followable.iter().take(EACH_MAX) { div { (external_link::address(link)) } } }
         }
     }
 }
 
 /// Shows the properties whose values come from the EU's controlled vocabularies.
-fn codes(frame: &Frame, resource: &Resource) -> Html {
+fn vocabulary_facts(frame: &Frame, resource: &Resource) -> Html {
     let all = [
         (Term::Frequency, vocabulary::frequencies_of(resource)),
         (Term::AccessRights, vocabulary::access_rights_of(resource)),
@@ -368,20 +393,20 @@ fn keywords<'a>(resource: &'a Resource, preferred: [&str; 2]) -> Vec<&'a str> {
     words
 }
 
-pub(crate) fn contact(one: &Contact) -> Html {
+pub(crate) fn contact(contact: &Contact) -> Html {
     html! {
         div {
             // The form names a contact by its email address if it has no other name.
-            @for name in one.name.iter().filter(|name| !one.email.contains(name)) { div { (name) } }
-            @for email in &one.email {
+            @for name in contact.name.iter().filter(|name| !contact.email.contains(name)) { div { (name) } }
+            @for email in &contact.email {
                 @if is_email(email) {
                     div { a href=(format!("mailto:{email}")) { (email) } }
                 } @else {
                     div { (email) }
                 }
             }
-            @for number in &one.telephone { div { (number) } }
-            @for url in &one.url { div { (external_link::address(url)) } }
+            @for number in &contact.telephone { div { (number) } }
+            @for url in &contact.url { div { (external_link::address(url)) } }
         }
     }
 }
@@ -445,7 +470,7 @@ fn signature(frame: &Frame, view: &DatasetView) -> Html {
     }
 }
 
-fn as_data(frame: &Frame, view: &DatasetView) -> Html {
+fn rdf_links(frame: &Frame, view: &DatasetView) -> Html {
     let id = view.summary.id;
     html! {
         section {
@@ -464,8 +489,9 @@ fn as_data(frame: &Frame, view: &DatasetView) -> Html {
 
 /// Shows the date part of a timestamp in a `time` element. Any other text is shown as it is.
 pub(crate) fn date(text: &str) -> Html {
+    // A day has the form YYYY-MM-DD.
     let day = text.get(..10).filter(|day| {
-        day.bytes().enumerate().all(|(at, byte)| match at {
+        day.bytes().enumerate().all(|(index, byte)| match index {
             4 | 7 => byte == b'-',
             _ => byte.is_ascii_digit(),
         })

@@ -29,7 +29,7 @@ pub(crate) struct FederationView {
 }
 
 /// Returns the page of the federation.
-pub(crate) fn page(frame: &Frame, shown: &FederationView, now: Timestamp) -> Html {
+pub(crate) fn page(frame: &Frame, view: &FederationView, now: Timestamp) -> Html {
     let title = frame.text(crate::i18n::network::STATUS);
     let feed = url::with_query("/feeds/dataset.atom", [("lang", frame.language.tag())]);
     let head = html! {
@@ -41,12 +41,12 @@ pub(crate) fn page(frame: &Frame, shown: &FederationView, now: Timestamp) -> Htm
             h1 { (title) }
             (tabs(frame, View::Status, None))
             p.lede { (frame.text(msg::LEDE)) }
-            (key_figures(frame, &shown.report))
-            (roles(frame, &shown.roles))
-            (forks(frame, &shown.forked))
+            (key_figures(frame, &view.report))
+            (roles(frame, &view.roles))
+            (forks(frame, &view.forked))
             section #members {
                 h2 { (frame.text(msg::MEMBERS)) }
-                (states(frame, &shown.report.states))
+                (states(frame, &view.report.states))
                 p.quiet {
                     a href=(feed) rel="nofollow" { (frame.text(msg::FOLLOW)) } ", "
                     a href="/api/v1/events" rel="nofollow" { (frame.text(msg::AS_EVENTS)) } ", "
@@ -55,22 +55,22 @@ pub(crate) fn page(frame: &Frame, shown: &FederationView, now: Timestamp) -> Htm
             }
             section {
                 h2 { (frame.text(insight::OVER_TIME)) }
-                (records_over_time(frame, &shown.insight, Day::of(now)))
+                (records_over_time(frame, &view.insight, Day::of(now)))
                 p { a href=(frame.path("/insight")) { (frame.text(insight::TITLE)) } }
             }
             details.checkers {
                 summary { (frame.text(general::TECHNICAL)) }
                 h2 { (frame.text(msg::ROOT)) }
                 p { (frame.text(msg::ROOT_LONG)) }
-                p { (frame.text(msg::ROOT_LABEL)) ": " code.id { (shown.report.root) } }
+                p { (frame.text(msg::ROOT_LABEL)) ": " code.id { (view.report.root) } }
                 p.quiet {
-                    (frame.text(general::FEDERATION_NAME)) ": " (shown.report.federation.name) " · "
+                    (frame.text(general::FEDERATION_NAME)) ": " (view.report.federation.name) " · "
                     a href="/api/v1/federation" { (frame.text(insight::AS_JSON)) }
                 }
             }
         }
     };
-    frame.around(title, &head, &main)
+    frame.in_layout(title, &head, &main)
 }
 
 fn key_figures(frame: &Frame, report: &FederationReport) -> Html {
@@ -96,9 +96,9 @@ fn key_figures(frame: &Frame, report: &FederationReport) -> Html {
 
 /// Lists the agencies with conflicting catalogues, and explains the remedy.
 fn forks(frame: &Frame, forked: &[AgencySummary]) -> Html {
-    let (ended, open): (Vec<_>, Vec<_>) =
+    let (ended, ongoing): (Vec<_>, Vec<_>) =
         forked.iter().partition(|agency| agency.state != AgencyState::Conflicting);
-    let names = |agencies: &[&AgencySummary]| {
+    let agency_links = |agencies: &[&AgencySummary]| {
         html! {
             ul {
                 @for agency in agencies {
@@ -108,10 +108,10 @@ fn forks(frame: &Frame, forked: &[AgencySummary]) -> Html {
         }
     };
     html! {
-        @if !open.is_empty() {
+        @if !ongoing.is_empty() {
             section.warning aria-labelledby="forks" {
                 h2 #forks { "⚠ " (frame.text(msg::FORKS)) }
-                (names(&open))
+                (agency_links(&ongoing))
                 p { (frame.text(msg::FORK_EXPLANATION)) }
                 p { (frame.text(msg::FORK_REMEDY)) }
             }
@@ -119,7 +119,7 @@ fn forks(frame: &Frame, forked: &[AgencySummary]) -> Html {
         @if !ended.is_empty() {
             details {
                 summary { (frame.text(msg::FORK_ENDED)) }
-                (names(&ended))
+                (agency_links(&ended))
             }
         }
     }
@@ -132,9 +132,9 @@ fn counts(states: &AgencyStates) -> [u64; AGENCY_STATES.len()] {
 
 /// Links to the members in each state that occurs, and explains it.
 fn states(frame: &Frame, states: &AgencyStates) -> Html {
-    let found = AGENCY_STATES.into_iter().zip(counts(states)).filter(|(_, count)| *count > 0);
+    let occurring = AGENCY_STATES.into_iter().zip(counts(states)).filter(|(_, count)| *count > 0);
     html! {
-        dl.terms { @for ((key, state), count) in found {
+        dl.terms { @for ((key, state), count) in occurring {
             dt { a href=(frame.url("/agencies", [("state", key)])) {
                 (agency::state(frame, state)) ": " (frame.language.number(count))
             } }

@@ -1,5 +1,7 @@
 //! Request handlers for the public pages. Each parses the request, queries the index and renders.
 
+use std::sync::Arc;
+
 use axum::http::HeaderMap;
 use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse as _, Redirect, Response};
@@ -36,6 +38,7 @@ use crate::components::file_pages;
 use crate::components::layout::Frame;
 use crate::i18n::language::Localised as _;
 use crate::page::{PageRequest, PageResult, PathId, Rejection};
+use dela_tables::Table;
 
 /// The parameters of a search, apart from its filters.
 const SEARCH_PARAMETERS: [&str; 4] = ["q", "sort", "limit", "after"];
@@ -51,10 +54,11 @@ const NOTES_SHOWN: usize = 5;
 
 /// Shows the start page, or search results for old URLs that have search parameters at `/`.
 pub(crate) async fn start(app: App, request: PageRequest) -> Response {
-    let is_of_search = |name: &str| {
+    let is_search_parameter = |name: &str| {
         SEARCH_PARAMETERS.contains(&name) || Term::FACETS.iter().any(|term| term.name() == name)
     };
-    if form_urlencoded::parse(request.query.as_bytes()).any(|(name, _)| is_of_search(&name)) {
+    if form_urlencoded::parse(request.query.as_bytes()).any(|(name, _)| is_search_parameter(&name))
+    {
         return search(app, request).await;
     }
     let today = Day::of(now());
@@ -77,19 +81,19 @@ pub(crate) async fn about_site(app: App, request: PageRequest, page: OwnPage) ->
 
 /// Shows search results. Unknown parameters are ignored, because other sites add them to links.
 pub(crate) async fn search(app: App, request: PageRequest) -> Response {
-    let parsed = request.parse(search_request);
+    let query = request.parse(search_request);
     let usage = UsageRecorder::here();
     request
-        .show_parsed(app, parsed, move |index, frame, mut parsed| {
-            let (found, values, words) = dela_core::values::search(index, &parsed)?;
-            let leads = search::Leads::find(index, &parsed, &found, values)?;
+        .show_parsed(app, query, move |index, frame, mut query| {
+            let (found, values, words) = dela_core::values::search(index, &query)?;
+            let leads = search::Leads::find(index, &query, &found, values)?;
             // The page labels and links the filters by their keys.
-            parsed.filters = index.resolve_filters(&parsed.filters)?;
-            let unmatched = index.unmatched_filters(&parsed.filters, found.total)?;
-            if search::found_nothing(&parsed, &found) {
-                usage.put(Use::FailedSearch(parsed.words.clone()));
+            query.filters = index.resolve_filters(&query.filters)?;
+            let unmatched = index.unmatched_filters(&query.filters, found.total)?;
+            if search::found_nothing(&query, &found) {
+                usage.put(Use::FailedSearch(query.words.clone()));
             }
-            Ok(search::page(frame, &parsed, &found, &words, &unmatched, &leads))
+            Ok(search::page(frame, &query, &found, &words, &unmatched, &leads))
         })
         .await
 }
@@ -114,32 +118,25 @@ pub(crate) async fn dataset_or_graph(
 /// Shows the page of a dataset or a note.
 async fn dataset_page(app: App, name: DatasetName, request: PageRequest) -> Response {
     // Only signed-in staff have a CSRF token. Their page contains it, and must not be cached.
-    let secret = admin::csrf_token_of(&app, &request.headers);
-    let is_private = secret.is_some();
-    let loader = app.clone();
+    let csrf_token = admin::csrf_token_of(&app, &request.headers);
+    let is_private = csrf_token.is_some();
+    let render_app = app.clone();
     let usage = UsageRecorder::here();
 
-    let table = async {
-        match app.select(name.clone(), &TableRequest::default(), Tables::select).await.ok()?.target
-        {
-            Target::File(shared, _) => app.small_table(*shared).await,
-            Target::MultiFile(_) => None,
-        }
-    };
-    let table = table.await;
+    let table = small_main_table(&app, &name).await;
     let files_from =
         request.parse(|query| query.one(file_pages::FROM)).ok().flatten().unwrap_or_default();
 
-    let make = move |index: &Index, frame: &Frame| {
+    let render = move |index: &Index, frame: &Frame| {
         let view = index.dataset(&name)?;
         if view.summary.kind == DatasetKind::Note {
-            return Ok(notes::page(frame, &index.note(&name)?, secret.map(|_| index.own())));
+            return Ok(notes::page(frame, &index.note(&name)?, csrf_token.map(|_| index.own())));
         }
 
         let iri = view.summary.iri.as_str();
         let id = view.summary.id;
         let notes_about = index.notes_at_hand(&NotesRequest::about_it(iri, NOTES_SHOWN))?;
-        let known = notes::on_dataset(frame, iri, &id.to_string(), &notes_about);
+        let notes_section = notes::on_dataset(frame, iri, &id.to_string(), &notes_about);
         usage.put(Use::Of(id, UsageKind::Opened));
 
         let description = frame.language.choose_text(&view.resource.description);
@@ -147,38 +144,49 @@ async fn dataset_page(app: App, name: DatasetName, request: PageRequest) -> Resp
             frame.with_preview(description.map_or("", |(text, _)| text), &format!("/dataset/{id}"));
         let is_own =
             view.summary.agency == index.own() && view.summary.kind == DatasetKind::Dataset;
-        let offer =
-            if is_own { secret.map(|secret| admin::offer(&frame, &secret, &view)) } else { None };
+        let staff_tools = if is_own {
+            csrf_token.map(|csrf_token| admin::offer(&frame, &csrf_token, &view))
+        } else {
+            None
+        };
 
-        let tables = dataset::files::Tables::load(&loader, &view, table, &frame, &files_from)?;
+        let tables = dataset::files::Tables::load(&render_app, &view, table, &frame, &files_from)?;
         let used = index.used(&view.summary.agency, Some(&id), Day::of(now()))?;
         let same_data = related::same_data(&frame, index, &view, tables.main_schema(&view));
-        let same = maud::html! {
+        let related_data = maud::html! {
             (dataset::succession::notices(&frame, index, &view)?)
             (same_data)
             (super::organisations::attachments(&frame, index, &view)?)
         };
-        let parts = (offer.as_ref(), &same, &known);
-        let freshness = Freshness::of(&view, index, loader.reporter().jobs, now());
+        let parts = (staff_tools.as_ref(), &related_data, &notes_section);
+        let freshness = Freshness::of(&view, index, render_app.reporter().jobs, now());
         Ok(dataset::page(&frame, &view, &tables, parts, used, freshness))
     };
 
-    let response = request.show(app, make).await;
+    let response = request.show(app, render).await;
     if is_private { admin::mark_private(response) } else { response }
+}
+
+/// Loads a dataset's main table, if it is in one file and small enough to draw on the page.
+async fn small_main_table(app: &App, name: &DatasetName) -> Option<Arc<Table>> {
+    match app.select(name.clone(), &TableRequest::default(), Tables::select).await.ok()?.target {
+        Target::File(shared, _) => app.small_table(*shared).await,
+        Target::MultiFile(_) => None,
+    }
 }
 
 /// Shows the difference between an edition of a dataset's file and an earlier one.
 pub(crate) async fn changes(app: App, id: PathId, request: PageRequest) -> Response {
     let parsed = async {
         let name = id?.0.parse::<DatasetName>()?;
-        let question = TableRequest::read(&request.query)?;
-        Ok((app.compare_editions(name.clone(), &question).await?, name))
+        let table_request = TableRequest::read(&request.query)?;
+        Ok((app.compare_editions(name.clone(), &table_request).await?, name))
     };
     let parsed = Box::pin(parsed).await;
-    let make = |index: &Index, frame: &Frame, (compared, name): (Compared, DatasetName)| {
+    let render = |index: &Index, frame: &Frame, (compared, name): (Compared, DatasetName)| {
         Ok(dataset::changes::page(frame, &index.dataset(&name)?, &compared))
     };
-    request.show_parsed(app, parsed, make).await
+    request.show_parsed(app, parsed, render).await
 }
 
 /// Strips the extension from an id, and negotiates the RDF format. `None` means HTML.
@@ -193,8 +201,8 @@ fn negotiate_format<'a>(
     match id.rsplit_once('.') {
         None => Ok((id, rdf::negotiate(headers, None)?)),
         Some((id, "html")) => Ok((id, None)),
-        Some((bare, _)) => match Format::from_file_name(id) {
-            Some(format) => Ok((bare, Some(format))),
+        Some((without_extension, _)) => match Format::from_file_name(id) {
+            Some(format) => Ok((without_extension, Some(format))),
             None => Err(ApiError::new(
                 Kind::NotFound,
                 "datasets are not available with that file extension",
@@ -217,14 +225,14 @@ pub(crate) async fn notes(app: App, request: PageRequest) -> Response {
 
             let newest = |kinds: &[NoteKind]| NotesRequest::newest(kinds, notes::FRONT_SHOWN);
             let waiting = index.notes(&newest(&[]).unanswered())?;
-            let mut known = Vec::new();
+            let mut lists_by_kind = Vec::new();
             for kind in notes::KNOWN {
                 let list = index.notes(&newest(&[kind]))?;
                 if !list.notes.is_empty() {
-                    known.push((kind, list));
+                    lists_by_kind.push((kind, list));
                 }
             }
-            Ok(notes::front(frame, &notes::Front { waiting, known }))
+            Ok(notes::front(frame, &notes::Front { waiting, known: lists_by_kind }))
         })
         .await
 }
@@ -233,10 +241,10 @@ pub(crate) async fn notes(app: App, request: PageRequest) -> Response {
 pub(crate) async fn note(app: App, id: PathId, request: PageRequest) -> Response {
     let name = id.and_then(|Segment(id)| Ok(id.parse::<DatasetName>()?));
     let may_answer = admin::csrf_token_of(&app, &request.headers).is_some();
-    let make = move |index: &Index, frame: &Frame, name| {
+    let render = move |index: &Index, frame: &Frame, name| {
         Ok(notes::page(frame, &index.note(&name)?, may_answer.then(|| index.own())))
     };
-    let response = request.show_parsed(app, name, make).await;
+    let response = request.show_parsed(app, name, render).await;
     if may_answer { admin::mark_private(response) } else { response }
 }
 
@@ -267,7 +275,7 @@ pub(crate) async fn agency(app: App, id: PathId, request: PageRequest) -> Respon
             let experience = notes::KNOWN;
             let requests = NotesRequest::newest(&open_kinds, NOTES_SHOWN).about([profile_iri(&id)]);
             let published = NotesRequest::newest(&experience, NOTES_SHOWN).signed_by(&id);
-            let shown = agency::AgencyView {
+            let view = agency::AgencyView {
                 year: AnnualReport::new(index, &id, frame.language)?,
                 recent_changes: index.lately().get(&Some(id)).copied().unwrap_or_default(),
                 counted_since: index.counted_since(Some(&id)),
@@ -277,11 +285,12 @@ pub(crate) async fn agency(app: App, id: PathId, request: PageRequest) -> Respon
                 used: index.used(&id, None, Day::of(now()))?,
                 dependants: index.dependants(&id)?,
             };
-            let about = shown.year.agency.profile.as_ref().map(|profile| &*profile.description);
-            let description = frame.language.choose_text(about.unwrap_or_default());
+            let descriptions =
+                view.year.agency.profile.as_ref().map(|profile| &*profile.description);
+            let description = frame.language.choose_text(descriptions.unwrap_or_default());
             let path = format!("/agency/{id}");
             let frame = frame.with_preview(description.map_or("", |(text, _)| text), &path);
-            Ok(agency::page(&frame, &shown, now()))
+            Ok(agency::page(&frame, &view, now()))
         })
         .await
 }
@@ -304,14 +313,14 @@ pub(crate) async fn annual_report_chart(
     request: PageRequest,
 ) -> Result<Response, ApiError> {
     let language = request.language;
-    let drawn = blocking(move || {
+    let picture = blocking(move || {
         let id = app.index.agency_named(&id)?;
         let year = AnnualReport::new(&app.index, &id, language)?;
-        let nothing = "this agency has no data to chart yet";
+        let message = "this agency has no data to chart yet";
         annual_report::picture(&year, language)
-            .ok_or_else(|| ApiError::new(Kind::NotFound, nothing, "try again once it shares data"))
+            .ok_or_else(|| ApiError::new(Kind::NotFound, message, "try again once it shares data"))
     });
-    Ok(([(CONTENT_TYPE, "image/svg+xml")], drawn.await?.into_string()).into_response())
+    Ok(([(CONTENT_TYPE, "image/svg+xml")], picture.await?.into_string()).into_response())
 }
 
 /// Shows the status of the federation.
@@ -327,13 +336,13 @@ pub(crate) async fn federation(app: App, request: PageRequest) -> Response {
             let report = index.federation()?;
             // Forks are rare, so the query is usually skipped.
             let forked = if report.forks == 0 { Vec::new() } else { index.forked(FORKS_SHOWN)? };
-            let shown = federation::FederationView {
+            let view = federation::FederationView {
                 roles: index.roles(),
                 forked,
                 insight: index.insight(None, frame.language)?,
                 report,
             };
-            Ok(federation::page(frame, &shown, now()))
+            Ok(federation::page(frame, &view, now()))
         })
         .await
 }
@@ -341,7 +350,7 @@ pub(crate) async fn federation(app: App, request: PageRequest) -> Response {
 /// Shows the statistics of one agency, or of all.
 pub(crate) async fn statistics(app: App, request: PageRequest) -> Response {
     request
-        .show_of(app, |index, frame, agency| {
+        .show_for_agency(app, |index, frame, agency| {
             let report = index.insight(agency, frame.language)?;
             Ok(statistics::page(frame, &report, Day::of(now())))
         })
@@ -383,7 +392,7 @@ pub(crate) async fn failed_searches(app: App, request: PageRequest) -> Response 
 /// Shows the metadata quality of one agency, or of all.
 pub(crate) async fn quality(app: App, request: PageRequest) -> Response {
     request
-        .show_of(app, |index, frame, agency| {
+        .show_for_agency(app, |index, frame, agency| {
             let report = index.quality(agency, frame.language)?;
             Ok(quality::page(frame, &report, Day::of(now())))
         })

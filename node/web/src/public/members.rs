@@ -35,12 +35,11 @@ const SORTS: [(&str, Words); 5] = [
 pub(crate) async fn page(app: App, request: PageRequest) -> PageResult {
     let (sort, states) = request.parse(|query| Ok((query.one("sort")?, query.many("state"))))?;
     let sort = sort.unwrap_or_else(|| "name".to_owned());
-    let by_figure = INSIGHT_SORTS
-        .iter()
-        .find(|(key, _)| *key == sort && states.is_empty())
-        .map(|(_, order)| *order);
+    // A list that is filtered by state cannot be sorted by a figure.
+    let named_sort = INSIGHT_SORTS.iter().find(|(key, _)| *key == sort).map(|(_, order)| *order);
+    let by_figure = if states.is_empty() { named_sort } else { None };
 
-    let wanted = request.parse(|query| {
+    let list_request = request.parse(|query| {
         // This consumes `sort`, because `agency_request` does not accept a sort by figure.
         if by_figure.is_some() {
             query.one("sort")?;
@@ -48,9 +47,9 @@ pub(crate) async fn page(app: App, request: PageRequest) -> PageResult {
         agency_request(query, LISTED)
     })?;
 
-    let shown = request.show(app, move |index, frame| {
-        let (agencies, next) = select(index, &wanted, by_figure)?;
-        let address = |after: Option<&str>| {
+    let rendering = request.show(app, move |index, frame| {
+        let (agencies, next) = page_of_members(index, &list_request, by_figure)?;
+        let page_url = |after: Option<&str>| {
             let states = states.iter().map(|state| ("state", state.as_str()));
             frame.url("/agencies", states.chain([("sort", &*sort)]).chain(after.map(|id| ("after", id))))
         };
@@ -59,11 +58,11 @@ pub(crate) async fn page(app: App, request: PageRequest) -> PageResult {
             div.wide {
                 h1 { (frame.text(network::MEMBERS)) }
                 (tabs(frame, View::Members, None))
-                @for chosen in &wanted.state { p { (state(frame, *chosen)) ". " (frame.text(meaning(*chosen))) } }
-                (sorts(frame, &sort))
+                @for chosen in &list_request.state { p { (state(frame, *chosen)) ". " (frame.text(meaning(*chosen))) } }
+                (sort_links(frame, &sort))
                 @if agencies.is_empty() { p { (frame.text(federation::NO_MEMBERS)) } }
-                @else { (table(frame, index, &agencies)?) }
-                (paging(frame, wanted.after.is_none(), next.as_deref(), address))
+                @else { (members_table(frame, index, &agencies)?) }
+                (paging(frame, list_request.after.is_none(), next.as_deref(), page_url))
                 p.quiet { (frame.text(msg::COMPARISON_NOTE)) }
                 p.options {
                     a.download href=(contacts_url(frame, "/api/v1/members.csv")) { (frame.text(network::ADDRESSES)) }
@@ -71,9 +70,9 @@ pub(crate) async fn page(app: App, request: PageRequest) -> PageResult {
                 }
             }
         };
-        Ok(frame.around(frame.text(network::MEMBERS), &html! {}, &main))
+        Ok(frame.in_layout(frame.text(network::MEMBERS), &html! {}, &main))
     });
-    Ok(shown.await)
+    Ok(rendering.await)
 }
 
 /// Returns the URL of a spreadsheet of members, in the page's language.
@@ -82,7 +81,7 @@ pub(super) fn contacts_url(frame: &Frame, path: &str) -> String {
 }
 
 /// Returns one page of members, and the cursor of the next.
-fn select(
+fn page_of_members(
     index: &Index,
     wanted: &AgencyRequest,
     by_figure: Option<InsightSort>,
@@ -98,7 +97,11 @@ fn select(
     Ok((list.agencies.iter().filter_map(|agency| by_id.remove(&agency.id)).collect(), list.next))
 }
 
-fn table(frame: &Frame, index: &Index, agencies: &[AgencySummary]) -> Result<Html, IndexError> {
+fn members_table(
+    frame: &Frame,
+    index: &Index,
+    agencies: &[AgencySummary],
+) -> Result<Html, IndexError> {
     let all = index.insight_of_agencies(InsightSort::Datasets, usize::MAX, None)?.agencies;
     let figures: BTreeMap<_, _> = all.iter().map(|insight| (insight.id, insight)).collect();
     let columns = [
@@ -115,11 +118,11 @@ fn table(frame: &Frame, index: &Index, agencies: &[AgencySummary]) -> Result<Htm
                 (headings(frame, [Plain(general::AGENCY)].into_iter().chain(columns.map(Number))))
                 tbody { @for agency in agencies { tr {
                     th scope="row" {
-                        (name(frame, agency, index.has_left(&agency.id)))
+                        (member_name(frame, agency, index.has_left(&agency.id)))
                         @if let Some(email) = index.contact_of(&agency.id)? { div.quiet { (email) } }
                     }
                     @if let Some(figures) = figures.get(&agency.id) {
-                        (cells(frame, figures, index.marks(&agency.id)?.has_entries()))
+                        (figure_cells(frame, figures, index.marks(&agency.id)?.has_entries()))
                     }
                 } } }
             }
@@ -127,7 +130,7 @@ fn table(frame: &Frame, index: &Index, agencies: &[AgencySummary]) -> Result<Htm
     })
 }
 
-fn name(frame: &Frame, agency: &AgencySummary, has_left: bool) -> Html {
+fn member_name(frame: &Frame, agency: &AgencySummary, has_left: bool) -> Html {
     html! {
         a href=(frame.path(&format!("/agency/{}", agency.id))) { (agency.name) }
         @if agency.own { " " span.tag { (frame.text(general::OWN)) } }
@@ -141,20 +144,20 @@ fn name(frame: &Frame, agency: &AgencySummary, has_left: bool) -> Html {
     }
 }
 
-fn cells(frame: &Frame, one: &AgencyInsight, is_lister: bool) -> Html {
+fn figure_cells(frame: &Frame, insight: &AgencyInsight, is_lister: bool) -> Html {
     let language = frame.language;
     html! {
-        td.number { (language.number(one.datasets)) }
-        td.number { (percent(language, one.open_licence, one.datasets)) }
-        td.number { (percent(language, one.machine_readable, one.datasets)) }
-        td.number { (language.number(one.high_value)) }
-        td.number { @if one.datasets > 0 { (decimal(language, one.points)) } @else { "–" } }
+        td.number { (language.number(insight.datasets)) }
+        td.number { (percent(language, insight.open_licence, insight.datasets)) }
+        td.number { (percent(language, insight.machine_readable, insight.datasets)) }
+        td.number { (language.number(insight.high_value)) }
+        td.number { @if insight.datasets > 0 { (decimal(language, insight.points)) } @else { "–" } }
         // A lister's changes are mostly those of other organisations' catalogues.
-        td.number { @if is_lister { "–" } @else { (language.number(one.created + one.changed + one.withdrawn)) } }
+        td.number { @if is_lister { "–" } @else { (language.number(insight.created + insight.changed + insight.withdrawn)) } }
     }
 }
 
-fn sorts(frame: &Frame, current: &str) -> Html {
+fn sort_links(frame: &Frame, current: &str) -> Html {
     html! {
         nav.options aria-label=(frame.text(general::SORT_LABEL)) {
             span { (frame.text(general::SORT_LABEL)) ":" }

@@ -14,7 +14,7 @@ use maud::{Html, html};
 
 use super::specification::and_more;
 use super::statistics::{self, View, month, percent, tabs};
-use super::table::{cut, number, pages};
+use super::table::{number, pages, truncate};
 use crate::components::chart::{self, Chart, Series};
 use crate::components::data_table::{Cell, Column, DataTable, Flow};
 use crate::components::layout::Frame;
@@ -32,10 +32,10 @@ pub(crate) async fn page(app: App, request: PageRequest) -> PageResult {
     let (period, agency) =
         request.parse(|query| Ok((query.one("period")?, query.one("agency")?)))?;
     let report = app.network_report(period, agency.clone(), request.language).await?;
-    Ok(request.show(app, move |_, frame| Ok(show(frame, &report, agency.as_deref()))).await)
+    Ok(request.show(app, move |_, frame| Ok(report_page(frame, &report, agency.as_deref()))).await)
 }
 
-fn show(frame: &Frame, report: &NetworkReport, agency: Option<&str>) -> Html {
+fn report_page(frame: &Frame, report: &NetworkReport, agency: Option<&str>) -> Html {
     let title = format!("{}, {}", frame.text(msg::REPORT), period_name(frame, &report.period));
     let key_figures = report
         .sections
@@ -48,31 +48,31 @@ fn show(frame: &Frame, report: &NetworkReport, agency: Option<&str>) -> Html {
             h1 { (title) }
             (tabs(frame, View::Report, agency))
             p.opening { (report.summary.join(" ")) }
-            (tools(frame, report, agency))
+            (period_form(frame, report, agency))
             dl.figures {
                 @for figure in key_figures { (key_figure(frame, figure)) }
             }
             p.quiet { @for note in notes { (note) " " } }
-            (progress(frame, &report.months))
+            (progress_over_time(frame, &report.months))
             div.parts {
                 @for part in &report.sections {
                     @if !part.figures.is_empty() { (section(frame, part, ROWS_MAX)) }
                 }
             }
-            (evidence(frame, &report.maturity))
+            (maturity_section(frame, &report.maturity))
         }
     };
-    frame.around(&title, &html! {}, &main)
+    frame.in_layout(&title, &html! {}, &main)
 }
 
 /// Shows a share with its counts, or a count with its change.
 fn key_figure(frame: &Frame, figure: &ReportFigure) -> Html {
     if figure.of.is_some() {
-        let share = share(frame, figure.value, figure.of);
-        statistics::figure(&figure.label, &share, &count(frame, figure))
+        let share = percentage(frame, figure.value, figure.of);
+        statistics::figure(&figure.label, &share, &count_of_total(frame, figure))
     } else {
-        let change = html! { (frame.text(msg::CHANGE)) ": " (change(frame, figure)) };
-        statistics::figure(&figure.label, &known(frame, figure.value), &change)
+        let change = html! { (frame.text(msg::CHANGE)) ": " (signed_change(frame, figure)) };
+        statistics::figure(&figure.label, &number_or_unknown(frame, figure.value), &change)
     }
 }
 
@@ -80,7 +80,7 @@ fn period_name(frame: &Frame, period: &str) -> String {
     if period.contains('-') { month(frame.language, period) } else { period.to_owned() }
 }
 
-fn tools(frame: &Frame, report: &NetworkReport, agency: Option<&str>) -> Html {
+fn period_form(frame: &Frame, report: &NetworkReport, agency: Option<&str>) -> Html {
     let query_for =
         |period| [("period", period)].into_iter().chain(agency.map(|agency| ("agency", agency)));
     let download = url::with_query(
@@ -114,24 +114,25 @@ fn tools(frame: &Frame, report: &NetworkReport, agency: Option<&str>) -> Html {
     }
 }
 
-fn known(frame: &Frame, value: Option<u64>) -> String {
+fn number_or_unknown(frame: &Frame, value: Option<u64>) -> String {
     value.map_or_else(|| frame.text(msg::UNKNOWN).to_owned(), |value| frame.language.number(value))
 }
 
-fn share(frame: &Frame, value: Option<u64>, of: Option<u64>) -> String {
-    value
-        .zip(of)
-        .map_or_else(|| known(frame, None), |(part, whole)| percent(frame.language, part, whole))
+fn percentage(frame: &Frame, value: Option<u64>, of: Option<u64>) -> String {
+    value.zip(of).map_or_else(
+        || number_or_unknown(frame, None),
+        |(part, whole)| percent(frame.language, part, whole),
+    )
 }
 
-fn count(frame: &Frame, figure: &ReportFigure) -> Html {
+fn count_of_total(frame: &Frame, figure: &ReportFigure) -> Html {
     html! {
-        (known(frame, figure.value))
+        (number_or_unknown(frame, figure.value))
         @if let Some(of) = figure.of { " " (frame.text(general::OF)) " " (frame.language.number(of)) }
     }
 }
 
-fn change(frame: &Frame, figure: &ReportFigure) -> String {
+fn signed_change(frame: &Frame, figure: &ReportFigure) -> String {
     match figure.change {
         None => "–".to_owned(),
         Some(0) => "0".to_owned(),
@@ -143,7 +144,7 @@ fn change(frame: &Frame, figure: &ReportFigure) -> String {
     }
 }
 
-fn link(frame: &Frame, page: Option<&String>, text: &str) -> Html {
+fn optional_link(frame: &Frame, page: Option<&String>, text: &str) -> Html {
     let Some(page) = page else { return html! { (text) } };
     let separator = if page.contains('?') { '&' } else { '?' };
     html! { a href={ (page) (separator) "lang=" (frame.language.tag()) } rel="nofollow" { (text) } }
@@ -175,19 +176,19 @@ fn section(frame: &Frame, section: &ReportSection, rows_max: usize) -> Html {
 fn figure_row(frame: &Frame, figure: &ReportFigure) -> Html {
     html! {
         tr {
-            th scope="row" { (link(frame, figure.page.as_ref(), &cut(&figure.label))) }
+            th scope="row" { (optional_link(frame, figure.page.as_ref(), &truncate(&figure.label))) }
             td.number {
-                (known(frame, figure.value))
+                (number_or_unknown(frame, figure.value))
                 @if figure.of > Some(0) {
-                    " " span.quiet { "(" (share(frame, figure.value, figure.of)) ")" }
+                    " " span.quiet { "(" (percentage(frame, figure.value, figure.of)) ")" }
                 }
             }
-            td.number { (change(frame, figure)) }
+            td.number { (signed_change(frame, figure)) }
         }
     }
 }
 
-fn progress(frame: &Frame, months: &[ReportMonth]) -> Html {
+fn progress_over_time(frame: &Frame, months: &[ReportMonth]) -> Html {
     let months: Vec<_> = months.iter().filter(|totals| totals.members > 0).collect();
     let names: Vec<_> = months.iter().map(|totals| month(frame.language, &totals.month)).collect();
 
@@ -221,23 +222,7 @@ fn progress(frame: &Frame, months: &[ReportMonth]) -> Html {
         .chain(amounts.map(|name| (name, Flow::Amount)));
     let columns = columns.map(|(name, flow)| Column::new(frame.text(name), flow));
 
-    let rows = months.iter().zip(names).map(|(totals, name)| {
-        let basis = frame.text(network::basis(totals));
-        let basis = match totals.carried {
-            0 => basis.to_owned(),
-            count => format!("{basis}, {count} {}", frame.text(msg::CARRIED)),
-        };
-        let cells = [
-            basis,
-            format!("{} {} {}", totals.counted, frame.text(general::OF), totals.members),
-            known(frame, totals.datasets),
-            share(frame, totals.open, totals.datasets),
-            share(frame, totals.machine_readable, totals.datasets),
-            share(frame, totals.fresh, totals.scheduled),
-            known(frame, totals.uses),
-        ];
-        [Cell::new(name).heading()].into_iter().chain(cells.map(Cell::new)).collect()
-    });
+    let rows = months.iter().zip(names).map(|(totals, name)| month_row(frame, name, totals));
 
     html! {
         @if months.len() > 1 { section {
@@ -248,7 +233,25 @@ fn progress(frame: &Frame, months: &[ReportMonth]) -> Html {
     }
 }
 
-fn evidence(frame: &Frame, evidence: &MaturityEvidence) -> Html {
+fn month_row(frame: &Frame, month_name: String, totals: &ReportMonth) -> Vec<Cell> {
+    let basis = frame.text(network::basis(totals));
+    let basis = match totals.carried {
+        0 => basis.to_owned(),
+        count => format!("{basis}, {count} {}", frame.text(msg::CARRIED)),
+    };
+    let cells = [
+        basis,
+        format!("{} {} {}", totals.counted, frame.text(general::OF), totals.members),
+        number_or_unknown(frame, totals.datasets),
+        percentage(frame, totals.open, totals.datasets),
+        percentage(frame, totals.machine_readable, totals.datasets),
+        percentage(frame, totals.fresh, totals.scheduled),
+        number_or_unknown(frame, totals.uses),
+    ];
+    [Cell::new(month_name).heading()].into_iter().chain(cells.map(Cell::new)).collect()
+}
+
+fn maturity_section(frame: &Frame, evidence: &MaturityEvidence) -> Html {
     html! {
         section #maturity {
             h2 { (frame.text(msg::EVIDENCE)) " " span lang="en" { (evidence.edition) } }
@@ -266,12 +269,12 @@ fn question_list(frame: &Frame, questions: &[MaturityQuestion]) -> Html {
             @for question in questions {
                 li {
                     strong { (question.number) } " "
-                    (link(frame, question.page.as_ref(), &question.subject))
+                    (optional_link(frame, question.page.as_ref(), &question.subject))
                     @for figure in &question.figures {
                         div.quiet {
-                            (figure.label) ": " (count(frame, figure))
+                            (figure.label) ": " (count_of_total(frame, figure))
                             @if figure.of > Some(0) {
-                                " (" (share(frame, figure.value, figure.of)) ")"
+                                " (" (percentage(frame, figure.value, figure.of)) ")"
                             }
                         }
                     }
@@ -284,7 +287,7 @@ fn question_list(frame: &Frame, questions: &[MaturityQuestion]) -> Html {
 /// Lists each member's count in a finished period.
 async fn by_member(app: App, name: String, period: String, request: PageRequest) -> PageResult {
     let figure = app.figure_by_member(name, period.clone(), request.language).await?;
-    let shown = request.show(app, move |_, frame| {
+    let rendering = request.show(app, move |_, frame| {
         let figure = figure.ok_or_else(page_not_found)?;
         let title = format!("{}, {}", frame.text(msg::REPORT), period_name(frame, &period));
         let main = html! {
@@ -293,9 +296,9 @@ async fn by_member(app: App, name: String, period: String, request: PageRequest)
                 (section(frame, &figure, usize::MAX))
             }
         };
-        Ok(frame.around(&title, &html! {}, &main))
+        Ok(frame.in_layout(&title, &html! {}, &main))
     });
-    Ok(shown.await)
+    Ok(rendering.await)
 }
 
 /// Lists the datasets or notes that a figure counts today, or its parts in a period.
@@ -307,32 +310,32 @@ pub(crate) async fn entries(app: App, name: PathId, request: PageRequest) -> Pag
 
     let after: usize =
         request.parse(|query| query.parsed("after", "a number"))?.unwrap_or_default();
-    let shown = request.show_of(app, move |index, frame, agency| {
+    let rendering = request.show_for_agency(app, move |index, frame, agency| {
         let (label, ids) =
             network::entries(index, &name, agency, frame.language)?.ok_or_else(page_not_found)?;
         let after = after.min(ids.len());
         let on_page = after..ids.len().min(after + ENTRIES);
         let agency = agency.map(ToString::to_string);
-        let filter = agency.as_deref().map(|agency| ("agency", agency));
-        let link = |after: usize| {
+        let agency_filter = agency.as_deref().map(|agency| ("agency", agency));
+        let page_url = |after: usize| {
             let path = format!("/report/{name}");
-            frame.url(&path, [("after", &*after.to_string())].into_iter().chain(filter))
+            frame.url(&path, [("after", &*after.to_string())].into_iter().chain(agency_filter))
         };
         let main = html! {
             div.wide {
-                p.by { a href=(frame.url("/report", filter)) { (frame.text(msg::REPORT)) } }
+                p.by { a href=(frame.url("/report", agency_filter)) { (frame.text(msg::REPORT)) } }
                 h1 { (label) ": " (number(frame, ids.len())) }
                 ul.entries {
                     @for id in ids.iter().skip(after).take(ENTRIES) {
                         (list_item(index, frame, *id)?)
                     }
                 }
-                @if ids.len() > ENTRIES { (pages(frame, on_page, ids.len(), ENTRIES, link)) }
+                @if ids.len() > ENTRIES { (pages(frame, on_page, ids.len(), ENTRIES, page_url)) }
             }
         };
-        Ok(frame.around(label, &html! {}, &main))
+        Ok(frame.in_layout(label, &html! {}, &main))
     });
-    Ok(shown.await)
+    Ok(rendering.await)
 }
 
 fn list_item(index: &Index, frame: &Frame, id: EntityId) -> Result<Html, IndexError> {
@@ -350,8 +353,8 @@ fn list_item(index: &Index, frame: &Frame, id: EntityId) -> Result<Html, IndexEr
     let agency = index.profile(&entry.record.agency())?.name;
     Ok(html! {
         li {
-            a href=(frame.path(&format!("/{kind}/{id}"))) lang=[lang] { (cut(title)) }
-            " " span.quiet { (cut(&agency)) }
+            a href=(frame.path(&format!("/{kind}/{id}"))) lang=[lang] { (truncate(title)) }
+            " " span.quiet { (truncate(&agency)) }
         }
     })
 }

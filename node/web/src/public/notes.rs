@@ -55,7 +55,7 @@ pub(crate) fn front(frame: &Frame, front: &Front) -> Html {
     let is_empty = front.waiting.notes.is_empty() && front.known.is_empty();
 
     let main = html! {
-        (head(frame, &NotesRequest::default()))
+        (heading_and_tabs(frame, &NotesRequest::default()))
         div.wide {
             p { (frame.text(msg::LEDE)) }
             p { a.button href=(frame.path("/ask")) { (frame.text(ask::TITLE)) } }
@@ -78,11 +78,11 @@ pub(crate) fn front(frame: &Frame, front: &Front) -> Html {
                     }
                 }
             }
-            (feed(frame, &[]))
+            (feed_link(frame, &[]))
         }
     };
 
-    frame.with_preview(frame.text(msg::LEDE), "/notes").around(
+    frame.with_preview(frame.text(msg::LEDE), "/notes").in_layout(
         frame.text(msg::TITLE),
         &html! {},
         &main,
@@ -91,17 +91,17 @@ pub(crate) fn front(frame: &Frame, front: &Front) -> Html {
 
 /// Returns a page of the notes that match a request.
 pub(crate) fn list(frame: &Frame, query: &NotesRequest, about: &[String], list: &NoteList) -> Html {
-    let mut pairs = pairs(query, about);
-    let feed_of: Vec<_> = pairs.iter().map(|(name, value)| (*name, value.as_str())).collect();
-    let feed = feed(frame, &feed_of);
-    let next = list.next.as_ref().map(|next| {
-        pairs.push(("after", next.clone()));
+    let mut pairs = query_pairs(query, about);
+    let feed_filters: Vec<_> = pairs.iter().map(|(name, value)| (*name, value.as_str())).collect();
+    let feed = feed_link(frame, &feed_filters);
+    let next_page_url = list.next.as_ref().map(|next_page_url| {
+        pairs.push(("after", next_page_url.clone()));
         let pairs: Vec<_> = pairs.iter().map(|(name, value)| (*name, value.as_str())).collect();
         address(frame, &pairs)
     });
 
     let main = html! {
-        (head(frame, query))
+        (heading_and_tabs(frame, query))
         div.wide {
             @if let Some(total) = list.total.filter(|total| *total > 0) {
                 h2.count { (frame.counted(total, [general::HIT, general::HITS])) }
@@ -109,23 +109,23 @@ pub(crate) fn list(frame: &Frame, query: &NotesRequest, about: &[String], list: 
                 h2.hidden { (frame.text(general::HITS)) }
             }
             @if list.notes.is_empty() {
-                @match next {
+                @match next_page_url {
                     Some(_) => p { (frame.text(msg::MORE_MAY_FOLLOW)) },
                     None => p { (frame.text(msg::NOT_FOUND)) },
                 }
             }
             (rows(frame, list))
-            @if let Some(next) = next {
-                nav.paging aria-label=(frame.text(general::PAGING)) { a.next href=(next) rel="next nofollow" { (frame.text(general::NEXT_PAGE)) " →" } }
+            @if let Some(next_page_url) = next_page_url {
+                nav.paging aria-label=(frame.text(general::PAGING)) { a.next href=(next_page_url) rel="next nofollow" { (frame.text(general::NEXT_PAGE)) " →" } }
             }
             (feed)
         }
     };
-    frame.around(frame.text(msg::TITLE), &html! {}, &main)
+    frame.in_layout(frame.text(msg::TITLE), &html! {}, &main)
 }
 
 /// Returns the query parameters of a list of notes, without its cursor.
-fn pairs(query: &NotesRequest, about: &[String]) -> Vec<(&'static str, String)> {
+fn query_pairs(query: &NotesRequest, about: &[String]) -> Vec<(&'static str, String)> {
     let filters = &query.search.filters;
     let words = &query.search.words;
 
@@ -151,17 +151,18 @@ pub(crate) fn address(frame: &Frame, pairs: &[(&str, &str)]) -> String {
 }
 
 /// Links to the feed of a list, with those of its filters that feeds support.
-fn feed(frame: &Frame, pairs: &[(&str, &str)]) -> Html {
-    let kept = pairs.iter().filter_map(|(name, value)| match *name {
+fn feed_link(frame: &Frame, pairs: &[(&str, &str)]) -> Html {
+    let supported_filters = pairs.iter().filter_map(|(name, value)| match *name {
         "kind" => Some(("note", *value)),
         "q" | "agency" => Some((*name, *value)),
         "about" if value.contains(':') => Some((*name, *value)),
         _ => None,
     });
-    let all = [("lang", frame.language.tag()), ("kind", "note")].into_iter().chain(kept);
+    let parameters =
+        [("lang", frame.language.tag()), ("kind", "note")].into_iter().chain(supported_filters);
     html! {
         p.quiet {
-            a href=(url::with_query("/feeds/search.atom", all)) rel="nofollow" {
+            a href=(url::with_query("/feeds/search.atom", parameters)) rel="nofollow" {
                 (frame.text(general::FOLLOW_SEARCH))
             }
         }
@@ -169,7 +170,7 @@ fn feed(frame: &Frame, pairs: &[(&str, &str)]) -> Html {
 }
 
 /// Shows the title, the search field and the tabs for the kinds of note.
-fn head(frame: &Frame, query: &NotesRequest) -> Html {
+fn heading_and_tabs(frame: &Frame, query: &NotesRequest) -> Html {
     let kinds = query.search.filters.of(Term::Note);
     let tab = |name: Words, pairs: &[(&str, &str)], is_chosen: bool| {
         html! {
@@ -222,11 +223,11 @@ pub(crate) fn section(frame: &Frame, title: Words, all: &[(&str, &str)], list: &
 }
 
 pub(crate) fn rows(frame: &Frame, list: &NoteList) -> Html {
-    html! { ul.hits { @for note in &list.notes { li { (row(frame, note)) } } } }
+    html! { ul.hits { @for note in &list.notes { li { (list_entry(frame, note)) } } } }
 }
 
 /// Shows a note in a list. An answer is headed by the note that it answers.
-fn row(frame: &Frame, summary: &NoteSummary) -> Html {
+fn list_entry(frame: &Frame, summary: &NoteSummary) -> Html {
     let answered = if summary.note.kind == NoteKind::Answer {
         summary.subjects.iter().find(|subject| subject.kind == SubjectKind::Note)
     } else {
@@ -239,23 +240,22 @@ fn row(frame: &Frame, summary: &NoteSummary) -> Html {
     html! {
         article.hit {
             h3 {
-                @match answered.and_then(|subject| Some((subject.id.as_ref()?, subject))) {
-                    Some((id, request)) => {
-                        (frame.text(msg::ANSWERS_REQUEST)) ": "
-                        a href=(frame.path(&format!("/note/{id}"))) { (name(frame, request)) }
-                    },
-                    None => a href=(frame.path(&format!("/note/{}", summary.id))) lang=[lang] { (title) },
+                @if let Some(request) = answered && let Some(id) = &request.id {
+                    (frame.text(msg::ANSWERS_REQUEST)) ": "
+                    a href=(frame.path(&format!("/note/{id}"))) { (subject_name(frame, request)) }
+                } @else {
+                    a href=(frame.path(&format!("/note/{}", summary.id))) lang=[lang] { (title) }
                 }
             }
-            (by(frame, summary))
+            (byline(frame, summary))
             @if has_excerpt && let Some((text, lang)) = text {
-                p lang=[lang] { (cut(text, EXCERPT_CHARS_MAX)) }
+                p lang=[lang] { (excerpt(text, EXCERPT_CHARS_MAX)) }
             }
             p.tags {
                 (standing(frame, summary))
                 @if answered.is_none() {
                     @for subject in summary.subjects.iter().take(SUBJECTS_SHOWN) {
-                        (tag(frame, subject))
+                        (subject_tag(frame, subject))
                     }
                 }
             }
@@ -264,7 +264,7 @@ fn row(frame: &Frame, summary: &NoteSummary) -> Html {
 }
 
 /// Shows a note's kind, author, signing agency and date.
-fn by(frame: &Frame, summary: &NoteSummary) -> Html {
+fn byline(frame: &Frame, summary: &NoteSummary) -> Html {
     html! {
         p.by {
             (frame.text(note_words(summary.note.kind))) " · "
@@ -311,22 +311,24 @@ fn state_tag(frame: &Frame, state: RequestState) -> Html {
 
 /// Returns a title, or the beginning of the text where there is none.
 fn title(frame: &Frame, summary: &NoteSummary) -> (String, Option<String>) {
-    let of = |texts: &[Text], chars_max| {
+    let shortened = |texts: &[Text], chars_max| {
         let (text, lang) = frame.language.choose_text(texts)?;
-        Some((cut(text, chars_max), lang.map(str::to_owned))).filter(|(text, _)| !text.is_empty())
+        Some((excerpt(text, chars_max), lang.map(str::to_owned)))
+            .filter(|(text, _)| !text.is_empty())
     };
     let note = &summary.note;
-    let found = of(&note.title, usize::MAX).or_else(|| of(&note.text, TITLE_CHARS_MAX));
+    let found =
+        shortened(&note.title, usize::MAX).or_else(|| shortened(&note.text, TITLE_CHARS_MAX));
     found.unwrap_or_else(|| (frame.text(general::UNTITLED).to_owned(), None))
 }
 
 /// Returns the beginning of a text, on one line.
-fn cut(text: &str, chars_max: usize) -> String {
+fn excerpt(text: &str, chars_max: usize) -> String {
     shorten_trimmed(&one_line(text), chars_max)
 }
 
 /// Returns the path of a subject's page, if it has one.
-fn path(frame: &Frame, subject: &Subject) -> Option<String> {
+fn subject_path(frame: &Frame, subject: &Subject) -> Option<String> {
     let id = subject.id.as_deref()?;
     match subject.kind {
         SubjectKind::Dataset => Some(frame.path(&format!("/dataset/{id}"))),
@@ -337,7 +339,7 @@ fn path(frame: &Frame, subject: &Subject) -> Option<String> {
     }
 }
 
-fn name(frame: &Frame, subject: &Subject) -> Html {
+fn subject_name(frame: &Frame, subject: &Subject) -> Html {
     html! {
         @match frame.language.choose_text(&subject.title) {
             Some((text, lang)) => span lang=[lang] { (text) },
@@ -346,9 +348,9 @@ fn name(frame: &Frame, subject: &Subject) -> Html {
     }
 }
 
-fn tag(frame: &Frame, subject: &Subject) -> Html {
+fn subject_tag(frame: &Frame, subject: &Subject) -> Html {
     html! {
-        @if let Some(path) = path(frame, subject) { a.tag href=(path) { (name(frame, subject)) } }
+        @if let Some(path) = subject_path(frame, subject) { a.tag href=(path) { (subject_name(frame, subject)) } }
     }
 }
 
@@ -382,7 +384,7 @@ pub(crate) fn page(frame: &Frame, view: &NoteView, staff_of: Option<AgencyId>) -
                 }
                 @if let Some((text, lang)) = text { div.description lang=[lang] { (prose(text)) } }
                 (edit_link(frame, summary, staff_of))
-                @if note.kind == NoteKind::Request { (progress(frame, summary)) }
+                @if note.kind == NoteKind::Request { (request_stages(frame, summary)) }
                 @if matches!(note.kind, NoteKind::Request | NoteKind::Question) {
                     section #answers {
                         h2 { (frame.text(msg::HEADING_ANSWERS)) }
@@ -399,7 +401,7 @@ pub(crate) fn page(frame: &Frame, view: &NoteView, staff_of: Option<AgencyId>) -
                     }
                 }
             }
-            aside aria-label=(frame.text(general::ABOUT)) { (facts(frame, summary)) (trust(frame, summary)) }
+            aside aria-label=(frame.text(general::ABOUT)) { (facts(frame, summary)) (signature_section(frame, summary)) }
         }
     };
 
@@ -408,14 +410,14 @@ pub(crate) fn page(frame: &Frame, view: &NoteView, staff_of: Option<AgencyId>) -
     };
     let description = text.map_or("", |(text, _)| text);
     let path = format!("/note/{}", summary.id);
-    frame.with_preview(description, &path).around(&heading, &head, &main)
+    frame.with_preview(description, &path).in_layout(&heading, &head, &main)
 }
 
 /// Shows the buttons for answering a note and for joining a request.
 fn note_actions(frame: &Frame, summary: &NoteSummary, may_answer: bool) -> Html {
     let id = summary.id.to_string();
     let lang = ("lang", frame.language.tag());
-    let ask = [lang, ("kind", "request"), ("about", &id)];
+    let join_parameters = [lang, ("kind", "request"), ("about", &id)];
     let is_settled =
         matches!(summary.state, Some(RequestState::Published | RequestState::Declined));
     html! {
@@ -424,19 +426,19 @@ fn note_actions(frame: &Frame, summary: &NoteSummary, may_answer: bool) -> Html 
                 a.button href=(url::with_query("/share/note", [lang, ("answers", &id)])) { (frame.text(moderation::ANSWER)) }
             }
             @if summary.note.kind == NoteKind::Request && !is_settled {
-                a.button.second href=(url::with_query("/ask", ask)) rel="nofollow" { (frame.text(ask::JOIN)) }
+                a.button.second href=(url::with_query("/ask", join_parameters)) rel="nofollow" { (frame.text(ask::JOIN)) }
             }
         }
     }
 }
 
 /// Shows the stages of a request, and marks the current one.
-fn progress(frame: &Frame, summary: &NoteSummary) -> Html {
-    let end = match summary.state {
+fn request_stages(frame: &Frame, summary: &NoteSummary) -> Html {
+    let final_state = match summary.state {
         Some(RequestState::Declined) => RequestState::Declined,
         _ => RequestState::Published,
     };
-    let steps = [None, Some(RequestState::Seen), Some(RequestState::Planned), Some(end)];
+    let steps = [None, Some(RequestState::Seen), Some(RequestState::Planned), Some(final_state)];
     html! {
         section {
             h2 { (frame.text(msg::WAY)) }
@@ -481,8 +483,8 @@ pub(crate) fn reply(frame: &Frame, summary: &NoteSummary) -> Html {
 
 pub(crate) fn subject(frame: &Frame, subject: &Subject) -> Html {
     html! {
-        @match path(frame, subject) {
-            Some(path) => a href=(path) { (name(frame, subject)) },
+        @match subject_path(frame, subject) {
+            Some(path) => a href=(path) { (subject_name(frame, subject)) },
             None => { (external_link::address(&subject.iri)) " " span.quiet { "(" (frame.text(msg::UNKNOWN)) ")" } },
         }
     }
@@ -526,7 +528,7 @@ fn benefit_text(benefit: &Benefit) -> Html {
     }
 }
 
-fn trust(frame: &Frame, summary: &NoteSummary) -> Html {
+fn signature_section(frame: &Frame, summary: &NoteSummary) -> Html {
     let id = summary.id;
     html! {
         section.trust {

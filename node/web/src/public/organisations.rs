@@ -13,7 +13,7 @@ use maud::{Html, html};
 
 use super::dataset::{contact, other_publisher};
 use super::statistics::{View, tabs};
-use super::table::{cut, pages};
+use super::table::{pages, truncate};
 use crate::components::external_link;
 use crate::components::headings::{Heading, scrolling_table};
 use crate::components::layout::Frame;
@@ -43,13 +43,13 @@ pub(crate) async fn page(app: App, request: PageRequest) -> PageResult {
     }
     let after = request.parse(|query| query.parsed("after", "a number"))?.unwrap_or_default();
     let words = request.parse(|query| query.one("q"))?.unwrap_or_default();
-    let make = move |index: &Index, frame: &Frame| {
+    let render = move |index: &Index, frame: &Frame| {
         let mut matching = publishers(frame, index)?;
         let wanted = unaccented(&words);
         matching.retain(|entry| unaccented(&entry.name).contains(&wanted));
         Ok(list(frame, &matching, &words, after))
     };
-    Ok(request.show(app, make).await)
+    Ok(request.show(app, render).await)
 }
 
 /// A member, or an organisation that a member lists.
@@ -63,19 +63,19 @@ struct Publisher {
 
 fn publishers(frame: &Frame, index: &Index) -> Result<Vec<Publisher>, IndexError> {
     let members = index.insight_of_agencies(InsightSort::Name, usize::MAX, None)?.agencies;
-    let member = |agency: AgencyInsight| Publisher {
+    let to_publisher = |agency: AgencyInsight| Publisher {
         link: frame.path(&format!("/agency/{}", agency.id)),
         name: agency.name,
         signed: Some(agency.datasets),
         listed: None,
     };
-    let mut all: Vec<_> = members.into_iter().map(member).collect();
+    let mut all: Vec<_> = members.into_iter().map(to_publisher).collect();
 
     for organisation in index.organisations()?.organisations {
-        let is_same = |publisher: &&mut Publisher| {
+        let is_same_member = |publisher: &&mut Publisher| {
             publisher.listed.is_none() && Some(&publisher.name) == organisation.member.as_ref()
         };
-        match all.iter_mut().find(is_same) {
+        match all.iter_mut().find(is_same_member) {
             Some(member) => member.listed = Some(organisation),
             None => all.push(Publisher {
                 name: organisation.name.clone(),
@@ -85,14 +85,14 @@ fn publishers(frame: &Frame, index: &Index) -> Result<Vec<Publisher>, IndexError
             }),
         }
     }
-    // Swedish has å before ä, unlike Unicode.
+    // Swedish has å before ä, unlike Unicode. In ASCII, the brace comes right after z.
     all.sort_by_cached_key(|publisher| publisher.name.to_lowercase().replace('å', "{"));
     Ok(all)
 }
 
-fn list(frame: &Frame, all: &[Publisher], words: &str, after: usize) -> Html {
-    let shown = after.min(all.len())..after.saturating_add(ROWS).min(all.len());
-    let link = |after: usize| frame.url(PATH, [("q", words), ("after", &*after.to_string())]);
+fn list(frame: &Frame, publishers: &[Publisher], words: &str, after: usize) -> Html {
+    let shown = after.min(publishers.len())..after.saturating_add(ROWS).min(publishers.len());
+    let page_url = |after: usize| frame.url(PATH, [("q", words), ("after", &*after.to_string())]);
     let main = html! {
         div.wide {
             h1 { (frame.text(msg::ALL_PUBLISHERS)) }
@@ -104,32 +104,32 @@ fn list(frame: &Frame, all: &[Publisher], words: &str, after: usize) -> Html {
                     placeholder=(frame.text(msg::FIND)) autocomplete="off";
                 button type="submit" { (frame.text(general::SEARCH_BUTTON)) }
             }
-            @if all.is_empty() {
+            @if publishers.is_empty() {
                 p { (frame.text(msg::NO_MATCH)) }
             } @else {
                 (scrolling_table(frame, [msg::ORGANISATION, general::DATASETS].map(Heading::Plain), &html! {
-                    @for entry in all.iter().skip(after).take(ROWS) { (row(frame, entry)) }
+                    @for entry in publishers.iter().skip(after).take(ROWS) { (publisher_row(frame, entry)) }
                 }))
-                @if all.len() > ROWS { (pages(frame, shown, all.len(), ROWS, link)) }
+                @if publishers.len() > ROWS { (pages(frame, shown, publishers.len(), ROWS, page_url)) }
             }
         }
     };
-    frame.around(frame.text(msg::ALL_PUBLISHERS), &html! {}, &main)
+    frame.in_layout(frame.text(msg::ALL_PUBLISHERS), &html! {}, &main)
 }
 
-fn row(frame: &Frame, one: &Publisher) -> Html {
+fn publisher_row(frame: &Frame, publisher: &Publisher) -> Html {
     html! {
         tr {
             th scope="row" {
-                a href=(one.link) { (cut(&one.name)) }
-                @if one.signed.is_some() { " " span.tag { (frame.text(msg::MEMBER_TAG)) } }
+                a href=(publisher.link) { (truncate(&publisher.name)) }
+                @if publisher.signed.is_some() { " " span.tag { (frame.text(msg::MEMBER_TAG)) } }
             }
             td {
-                @if let Some(signed) = one.signed { div { (frame.language.number(signed)) } }
-                @if let Some(listed) = &one.listed { div {
+                @if let Some(signed) = publisher.signed { div { (frame.language.number(signed)) } }
+                @if let Some(listed) = &publisher.listed { div {
                     @let count = frame.language.number(listed.datasets);
-                    @if one.signed.is_some() { a href=(link(frame, &listed.name)) { (count) } } @else { (count) }
-                    span.quiet { ", " (frame.text(msg::LISTED_BY)) " " (cut(&listed.listed_by.join(", "))) }
+                    @if publisher.signed.is_some() { a href=(link(frame, &listed.name)) { (count) } } @else { (count) }
+                    span.quiet { ", " (frame.text(msg::LISTED_BY)) " " (truncate(&listed.listed_by.join(", "))) }
                 } }
             }
         }
@@ -144,37 +144,41 @@ async fn publisher_page(app: App, request: PageRequest, name: String) -> PageRes
         let query = [("publisher", name.as_str()), ("lang", request.language.tag())];
         return Ok(Redirect::to(&url::with_query("/search", query)).into_response());
     };
-    let make = move |index: &Index, frame: &Frame| {
+    let render = move |index: &Index, frame: &Frame| {
         let newest = index.search(&SearchRequest {
             filters: Filters::default().with(Term::Publisher, [organisation.name.clone()]),
             sort: Sort::Modified,
             limit: DATASETS_NAMED,
             ..SearchRequest::default()
         })?;
-        Ok(publisher(frame, &organisation, &newest.datasets))
+        Ok(listed_publisher_page(frame, &organisation, &newest.datasets))
     };
-    Ok(request.show(app, make).await)
+    Ok(request.show(app, render).await)
 }
 
-fn publisher(frame: &Frame, one: &ListedOrganisation, newest: &[DatasetSummary]) -> Html {
+fn listed_publisher_page(
+    frame: &Frame,
+    organisation: &ListedOrganisation,
+    newest: &[DatasetSummary],
+) -> Html {
     let details = dela_protocol::dcat::Contact {
-        email: Vec::from_iter(one.email.clone()),
-        url: Vec::from_iter(one.homepage.clone()),
+        email: Vec::from_iter(organisation.email.clone()),
+        url: Vec::from_iter(organisation.homepage.clone()),
         ..Default::default()
     };
     let main = html! {
         div.wide.narrow.sheet {
             p.by { a href=(frame.path(PATH)) { (frame.text(msg::ALL_PUBLISHERS)) } }
-            h1 { (cut(&one.name)) }
-            p { (frame.text(msg::LISTER)) " " (cut(&one.listed_by.join(", "))) ". " (frame.text(msg::PUBLISHES_ELSEWHERE)) }
-            @if let Some(member) = &one.member { p.quiet { (frame.text(msg::IS_MEMBER)) " " (cut(member)) } }
+            h1 { (truncate(&organisation.name)) }
+            p { (frame.text(msg::LISTER)) " " (truncate(&organisation.listed_by.join(", "))) ". " (frame.text(msg::PUBLISHES_ELSEWHERE)) }
+            @if let Some(member) = &organisation.member { p.quiet { (frame.text(msg::IS_MEMBER)) " " (truncate(member)) } }
             (contact(&details))
-            h2 { (frame.text(general::DATASETS)) " (" (frame.language.number(one.datasets)) ")" }
+            h2 { (frame.text(general::DATASETS)) " (" (frame.language.number(organisation.datasets)) ")" }
             ul.activity { @for dataset in newest { li { (frame.dataset_link(dataset.id, &dataset.title)) } } }
-            p { a.button.second href=(frame.url("/search", [("publisher", one.name.as_str())])) { (frame.text(msg::SEARCH_ITS_DATA)) } }
+            p { a.button.second href=(frame.url("/search", [("publisher", organisation.name.as_str())])) { (frame.text(msg::SEARCH_ITS_DATA)) } }
         }
     };
-    frame.around(&cut(&one.name), &html! {}, &main)
+    frame.in_layout(&truncate(&organisation.name), &html! {}, &main)
 }
 
 /// Says which specifications the lister, and not the publisher, has attached a dataset to.
@@ -193,7 +197,7 @@ pub(super) fn attachments(
         @for specification in &followed {
             p.quiet {
                 (frame.text(msg::ATTACHED)) ": "
-                a href=(frame.path(&format!("/specification/{}", specification.id))) { (cut(&specification.title)) }
+                a href=(frame.path(&format!("/specification/{}", specification.id))) { (truncate(&specification.title)) }
             }
         }
     })
@@ -209,7 +213,7 @@ pub(crate) fn publisher_notice(frame: &Frame, view: &DatasetView) -> Html {
     pages.retain(|page| resource.contact_point.iter().all(|point| !point.url.contains(page)));
     html! {
         div.warning #publisher role="note" {
-            p { (frame.text(msg::BELONGS_TO)) " " strong { (cut(name)) } ". " (frame.text(msg::ASK_PUBLISHER)) }
+            p { (frame.text(msg::BELONGS_TO)) " " strong { (truncate(name)) } ". " (frame.text(msg::ASK_PUBLISHER)) }
             @for point in resource.contact_point.iter().take(CONTACTS_MAX) { (contact(point)) }
             @for page in pages.iter().take(CONTACTS_MAX) { div { (external_link::address(page)) } }
             @if resource.contact_point.is_empty() && pages.is_empty() { p { (frame.text(msg::NO_CONTACT)) } }

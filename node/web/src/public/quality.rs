@@ -34,7 +34,7 @@ pub(crate) fn page(frame: &Frame, report: &QualityReport, today: Day) -> Html {
             (tabs(frame, View::Quality, id.as_deref()))
             div.measure {
                 (summary(frame, report))
-                (gains(frame, &report.indicators))
+                (best_improvements(frame, &report.indicators))
                 (dimensions(frame, report))
                 (high_value(frame, &report.high_value))
                 (trend(frame, &report.trend, today))
@@ -55,7 +55,7 @@ pub(crate) fn page(frame: &Frame, report: &QualityReport, today: Day) -> Html {
             }
         }
     };
-    frame.around(frame.text(QUALITY), &html! {}, &main)
+    frame.in_layout(frame.text(QUALITY), &html! {}, &main)
 }
 
 fn summary(frame: &Frame, report: &QualityReport) -> Html {
@@ -84,9 +84,9 @@ fn summary(frame: &Frame, report: &QualityReport) -> Html {
         }
         @if report.datasets > 0 {
             p {
-                @for (known, count) in ratings {
-                    (known.words().text(language)) ": " (language.number(count))
-                    @if known != Rating::Bad { " · " }
+                @for (grade, count) in ratings {
+                    (grade.words().text(language)) ": " (language.number(count))
+                    @if grade != Rating::Bad { " · " }
                 }
             }
         }
@@ -94,7 +94,7 @@ fn summary(frame: &Frame, report: &QualityReport) -> Html {
 }
 
 /// Lists the improvements that would gain the most points.
-fn gains(frame: &Frame, indicators: &[IndicatorShare]) -> Html {
+fn best_improvements(frame: &Frame, indicators: &[IndicatorShare]) -> Html {
     let language = frame.language;
     let pick = |swedish, english| words(swedish, english).text(language);
     let mut best: Vec<&IndicatorShare> = indicators
@@ -140,7 +140,7 @@ fn dimensions(frame: &Frame, report: &QualityReport) -> Html {
     };
 
     // Untested points count as neither gained nor missed.
-    let untested = |name: &str| -> f64 {
+    let untested_points = |name: &str| -> f64 {
         let in_dimension = report.indicators.iter().filter(|indicator| indicator.dimension == name);
         let points = |indicator: &IndicatorShare| {
             if indicator.checked {
@@ -157,8 +157,8 @@ fn dimensions(frame: &Frame, report: &QualityReport) -> Html {
         table.points {
             tbody {
                 @for dimension in &report.dimensions {
-                    @let untested = untested(&dimension.name);
-                    @let tested = f64::from(dimension.points_max) - untested;
+                    @let untested_points = untested_points(&dimension.name);
+                    @let tested = f64::from(dimension.points_max) - untested_points;
                     tr {
                         th scope="row" { (label(&dimension.name)) }
                         td {
@@ -167,8 +167,8 @@ fn dimensions(frame: &Frame, report: &QualityReport) -> Html {
                         }
                         td.number {
                             (decimal(language, dimension.points)) " / " (decimal(language, tested))
-                            @if untested >= 0.1 {
-                                div.quiet { (decimal(language, untested)) " " (frame.text(NOT_TESTED)) }
+                            @if untested_points >= 0.1 {
+                                div.quiet { (decimal(language, untested_points)) " " (frame.text(NOT_TESTED)) }
                             }
                         }
                     }
@@ -181,7 +181,7 @@ fn dimensions(frame: &Frame, report: &QualityReport) -> Html {
 fn high_value(frame: &Frame, report: &HighValueReport) -> Html {
     let language = frame.language;
     let pick = |swedish, english| words(swedish, english).text(language);
-    let parts = [
+    let criteria = [
         (pick("har en kategori", "with a category"), report.with_category),
         (
             pick(
@@ -203,7 +203,7 @@ fn high_value(frame: &Frame, report: &HighValueReport) -> Html {
                 (counted(language, report.datasets, "dataset")) " "
                 (pick("anges vara det, varav:", "listed as high-value, including:"))
             }
-            ul { @for (text, count) in parts { li { (language.number(count)) " " (text) } } }
+            ul { @for (text, count) in criteria { li { (language.number(count)) " " (text) } } }
             @if !report.categories.is_empty() {
                 ul.plain {
                     @for category in &report.categories {

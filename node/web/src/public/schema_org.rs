@@ -25,60 +25,68 @@ fn fields(view: &DatasetView, language: Language) -> Map<String, Value> {
     let resource = &view.resource;
     let preferred = language.preferred();
     let mut fields = Map::new();
-    let mut set = |name: &str, value: Value| {
+    let mut set_unless_empty = |name: &str, value: Value| {
         let is_empty = value.is_null() || value.as_array().is_some_and(Vec::is_empty);
         if !is_empty {
             fields.insert(name.to_owned(), value);
         }
     };
 
-    set("@context", json!("https://schema.org/"));
-    set("@type", json!(schema_type(view.summary.kind)));
-    set("@id", json!(resource.iri));
-    set("name", json!(Text::in_languages(&resource.title, &preferred)));
+    set_unless_empty("@context", json!("https://schema.org/"));
+    set_unless_empty("@type", json!(schema_type(view.summary.kind)));
+    set_unless_empty("@id", json!(resource.iri));
+    set_unless_empty("name", json!(Text::in_languages(&resource.title, &preferred)));
     let description = Text::in_languages(&resource.description, &preferred).map(plain);
     let description =
         description.map(|text| text.chars().take(DESCRIPTION_CHARS_MAX).collect::<String>());
-    set("description", json!(description));
+    set_unless_empty("description", json!(description));
 
     let landing = resource.landing_page.iter().find_map(|url| followable(url));
-    set("url", json!(landing));
+    set_unless_empty("url", json!(landing));
     // Every node has a page for the dataset. This lets search engines merge them.
-    set("sameAs", json!(followable(&resource.iri).or(landing.clone())));
+    set_unless_empty("sameAs", json!(followable(&resource.iri).or(landing.clone())));
 
-    set("identifier", json!(resource.identifier));
-    set("keywords", resource.keyword.iter().map(|word| json!(word.text)).collect());
-    set("dateModified", json!(vocabulary::changed(&with_files(resource, &view.files))));
-    set("datePublished", json!(vocabulary::issued(resource)));
-    set("inLanguage", json!(resource.language));
+    set_unless_empty("identifier", json!(resource.identifier));
+    set_unless_empty("keywords", resource.keyword.iter().map(|word| json!(word.text)).collect());
+    set_unless_empty(
+        "dateModified",
+        json!(vocabulary::changed(&with_files(resource, &view.files))),
+    );
+    set_unless_empty("datePublished", json!(vocabulary::issued(resource)));
+    set_unless_empty("inLanguage", json!(resource.language));
     let mut licences = super::dataset::licences(language, resource).into_iter();
-    set("license", json!(licences.find_map(|licence| licence.address)));
+    set_unless_empty("license", json!(licences.find_map(|licence| licence.address)));
 
     let organisation = |name: &str| json!({ "@type": "Organization", "name": name });
-    let other = super::dataset::other_publisher(language, view);
-    let publisher = organisation(other.map_or(&view.summary.agency_name, |(name, _)| name));
-    set("creator", publisher.clone());
-    set("publisher", publisher);
+    let other_publisher = super::dataset::other_publisher(language, view);
+    let publisher =
+        organisation(other_publisher.map_or(&view.summary.agency_name, |(name, _)| name));
+    set_unless_empty("creator", publisher.clone());
+    set_unless_empty("publisher", publisher);
     // The signing agency, if it is not the publisher.
-    set("provider", other.map_or(Value::Null, |_| organisation(&view.summary.agency_name)));
+    set_unless_empty(
+        "provider",
+        other_publisher.map_or(Value::Null, |_| organisation(&view.summary.agency_name)),
+    );
     let catalogue = json!({ "@type": "DataCatalog", "name": view.summary.agency_name });
-    set("includedInDataCatalog", catalogue);
+    set_unless_empty("includedInDataCatalog", catalogue);
 
     let places = resource.spatial.iter().map(|place| vocabulary::written(place));
-    set(
+    set_unless_empty(
         "spatialCoverage",
         places.filter(|place| !place.is_empty()).map(|place| json!(place)).collect(),
     );
     let period =
         resource.temporal.iter().find(|period| period.start.is_some() || period.end.is_some());
-    let bound = |day: &Option<String>| day.clone().unwrap_or_else(|| "..".to_owned());
-    let interval = period.map(|period| format!("{}/{}", bound(&period.start), bound(&period.end)));
-    set("temporalCoverage", json!(interval));
+    let day_or_open = |day: &Option<String>| day.clone().unwrap_or_else(|| "..".to_owned());
+    let interval =
+        period.map(|period| format!("{}/{}", day_or_open(&period.start), day_or_open(&period.end)));
+    set_unless_empty("temporalCoverage", json!(interval));
 
     let downloads = resource.distribution.iter().flat_map(|distribution| {
         data_urls(distribution).into_iter().map(move |address| download(distribution, &address))
     });
-    set("distribution", downloads.collect());
+    set_unless_empty("distribution", downloads.collect());
     fields
 }
 
@@ -86,9 +94,9 @@ fn download(distribution: &Distribution, address: &str) -> Value {
     let mut fields = Map::new();
     fields.insert("@type".to_owned(), json!("DataDownload"));
     fields.insert("contentUrl".to_owned(), json!(address));
-    let formats =
+    let mut formats =
         distribution.media_type.iter().chain(&distribution.format).map(|format| encoding(format));
-    if let Some(format) = formats.into_iter().find(|format| !format.is_empty()) {
+    if let Some(format) = formats.find(|format| !format.is_empty()) {
         fields.insert("encodingFormat".to_owned(), json!(format));
     }
     if let Some(title) = distribution.title.first() {

@@ -66,13 +66,13 @@ pub(crate) fn page(
     } else {
         format!("{} – {}", query.words, frame.text(general::SEARCH_LABEL))
     };
-    let page = |after: Option<&str>| address(frame, query, &filters(query), after);
+    let page_url = |after: Option<&str>| search_url(frame, query, &filter_pairs(query), after);
 
     let main = html! {
         div.hero.compact[!is_blank] {
             div.wide {
                 h1 { @if is_blank { (frame.text(general::TAGLINE)) } @else { (frame.text(general::SEARCH_LABEL)) } }
-                (form(frame, query))
+                (search_form(frame, query))
             }
         }
         // The script announces the number of hits here, for screen readers.
@@ -83,18 +83,18 @@ pub(crate) fn page(
                 aside.facets #filters aria-label=(frame.text(general::FILTERS)) { (facets(frame, query, &found.facets)) }
             }
             section.results aria-label=(frame.text(general::HITS)) {
-                (chosen(frame, query, found))
+                (active_filters(frame, query, found))
                 (word_notices(frame, query, found, words))
-                (count(frame, query, found, is_blank))
+                (hit_count(frame, query, found, is_blank))
                 @for value in unmatched { (suggestions(frame, query, value)) }
                 (notes_link(frame, query, found))
                 @if found.total > 0 && !found.facets.is_empty() {
                     p.jump { a href="#filters" { (frame.text(general::FILTERS)) " ↓" } }
                 }
-                @if found.total == 0 && !leads.has_specifications() { (nothing(frame, query, is_blank)) }
+                @if found.total == 0 && !leads.has_specifications() { (no_hits_advice(frame, query, is_blank)) }
                 (hits(frame, query, found, leads))
-                (paging(frame, query.after.is_none(), found.next.as_deref(), page))
-                p.quiet { a href=(feed(frame, query)) rel="nofollow" { (frame.text(general::FOLLOW_SEARCH)) } }
+                (paging(frame, query.after.is_none(), found.next.as_deref(), page_url))
+                p.quiet { a href=(feed_url(frame, query)) rel="nofollow" { (frame.text(general::FOLLOW_SEARCH)) } }
             }
         }
     };
@@ -103,25 +103,26 @@ pub(crate) fn page(
         @for (media_type, extension) in FORMS {
             link rel="alternate" type=(media_type) href=(as_rdf(query, extension));
         }
-        link rel="alternate" type="application/atom+xml" title=(title) href=(feed(frame, query));
+        link rel="alternate" type="application/atom+xml" title=(title) href=(feed_url(frame, query));
     };
-    frame.around(&title, &head, &main)
+    frame.in_layout(&title, &head, &main)
 }
 
 /// Shows the hits and the specifications, which must not push a value's hit off a phone's screen.
 fn hits(frame: &Frame, query: &SearchRequest, found: &SearchPage, leads: &Leads) -> Html {
     let mut highlighter = Highlighter::new(found.corrected.as_deref().unwrap_or(&query.words));
-    let (first, rest) = found.datasets.split_at(leads.hits_before_specifications(&found.datasets));
+    let (above_specifications, below_specifications) =
+        found.datasets.split_at(leads.hits_before_specifications(&found.datasets));
     html! {
-        @if !first.is_empty() {
-            ol.hits { @for hit in first { li { (show(frame, hit, leads, &mut highlighter)) } } }
+        @if !above_specifications.is_empty() {
+            ol.hits { @for hit in above_specifications { li { (search_hit(frame, hit, leads, &mut highlighter)) } } }
         }
         (leads.specifications(frame))
-        @if leads.has_specifications() && !rest.is_empty() {
+        @if leads.has_specifications() && !below_specifications.is_empty() {
             h2.count { (frame.text(search::DATASETS)) }
         }
-        ol.hits start=[(!first.is_empty()).then_some(first.len() + 1)] {
-            @for hit in rest { li { (show(frame, hit, leads, &mut highlighter)) } }
+        ol.hits start=[(!above_specifications.is_empty()).then_some(above_specifications.len() + 1)] {
+            @for hit in below_specifications { li { (search_hit(frame, hit, leads, &mut highlighter)) } }
         }
     }
 }
@@ -129,19 +130,19 @@ fn hits(frame: &Frame, query: &SearchRequest, found: &SearchPage, leads: &Leads)
 /// Links to the same search with similar values in place of one that matches nothing.
 fn suggestions(frame: &Frame, query: &SearchRequest, unmatched: &Unmatched) -> Html {
     let Unmatched { term, value, suggestions, .. } = unmatched;
-    let with = |meant: &str| {
-        let mut pairs = filters(query);
+    let url_with = |meant: &str| {
+        let mut pairs = filter_pairs(query);
         pairs.retain(|pair| *pair != (term.name(), value.as_str()));
         pairs.push((term.name(), meant));
-        address(frame, query, &pairs, None)
+        search_url(frame, query, &pairs, None)
     };
     html! {
         @if !suggestions.is_empty() {
             p.meant {
                 (frame.text(general::NOTHING_FOR)) " " q { (value) } ". " (frame.text(general::DID_YOU_MEAN)) " "
-                @for (place, meant) in suggestions.iter().enumerate() {
-                    @if place > 0 { ", " }
-                    a href=(with(meant)) rel="nofollow" { (term.label(meant, frame.language)) }
+                @for (index, meant) in suggestions.iter().enumerate() {
+                    @if index > 0 { ", " }
+                    a href=(url_with(meant)) rel="nofollow" { (term.label(meant, frame.language)) }
                 }
                 "?"
             }
@@ -157,23 +158,24 @@ fn word_notices(
     words: &WordNotices,
 ) -> Html {
     // The heading already says so of a single word.
-    let is_said = found.total == 0 && query.words.split_whitespace().nth(1).is_none();
-    let names_words = !words.unmatched.is_empty() && !is_said;
+    let is_single_word = query.words.split_whitespace().nth(1).is_none();
+    let is_in_heading = found.total == 0 && is_single_word;
+    let names_words = !words.unmatched.is_empty() && !is_in_heading;
     html! {
         @if names_words || words.suggested.is_some() {
             p.meant {
                 @if names_words {
                     (frame.text(general::NOTHING_FOR)) " "
-                    @for (place, word) in words.unmatched.iter().enumerate() {
-                        @if place > 0 { ", " }
+                    @for (index, word) in words.unmatched.iter().enumerate() {
+                        @if index > 0 { ", " }
                         q { (word) }
                     }
                     ". "
                 }
                 @if let Some(meant) = &words.suggested {
-                    @let other = SearchRequest { words: meant.clone(), ..query.clone() };
+                    @let suggested_query = SearchRequest { words: meant.clone(), ..query.clone() };
                     (frame.text(general::DID_YOU_MEAN)) " "
-                    a href=(address(frame, &other, &filters(query), None)) rel="nofollow" { (meant) } "?"
+                    a href=(search_url(frame, &suggested_query, &filter_pairs(query), None)) rel="nofollow" { (meant) } "?"
                 }
             }
         }
@@ -181,22 +183,22 @@ fn word_notices(
 }
 
 /// Suggests next steps for a search without hits.
-fn nothing(frame: &Frame, query: &SearchRequest, is_blank: bool) -> Html {
+fn no_hits_advice(frame: &Frame, query: &SearchRequest, is_blank: bool) -> Html {
     let everything = &SearchRequest::default();
     html! {
         @if is_blank { (start::for_staff(frame)) } @else { p { (frame.text(general::NO_HITS_HINT)) } }
         @if !query.filters.is_empty() && !query.words.is_empty() {
-            p { a.button.second href=(address(frame, query, &[], None)) { (frame.text(general::WITHOUT_FILTERS)) } }
+            p { a.button.second href=(search_url(frame, query, &[], None)) { (frame.text(general::WITHOUT_FILTERS)) } }
         }
         @if !is_blank {
-            @let wish = [("lang", frame.language.tag()), ("kind", "request"), ("title", &query.words)];
-            p { a.button.second href=(url::with_query("/ask", wish)) rel="nofollow" { (frame.text(msg::ask::WISH)) } }
+            @let request_parameters = [("lang", frame.language.tag()), ("kind", "request"), ("title", &query.words)];
+            p { a.button.second href=(url::with_query("/ask", request_parameters)) rel="nofollow" { (frame.text(msg::ask::WISH)) } }
             // Browsing by theme helps a visitor who cannot think of another word.
             p { (frame.text(general::BY_THEME)) }
             ul.themes {
                 @for theme in vocabulary::THEMES.iter().filter(|theme| theme.code != "OP_DATPRO") {
                     li {
-                        a href=(address(frame, everything, &[("theme", theme.code)], None)) {
+                        a href=(search_url(frame, everything, &[("theme", theme.code)], None)) {
                             (theme.label(frame.language.tag()))
                         }
                     }
@@ -210,21 +212,21 @@ fn nothing(frame: &Frame, query: &SearchRequest, is_blank: bool) -> Html {
 /// Returns the URL of the search results as RDF.
 fn as_rdf(query: &SearchRequest, extension: &str) -> String {
     let words = Some(("q", query.words.as_str())).filter(|(_, words)| !words.is_empty());
-    url::with_query(&format!("/catalog.{extension}"), words.into_iter().chain(filters(query)))
+    url::with_query(&format!("/catalog.{extension}"), words.into_iter().chain(filter_pairs(query)))
 }
 
 /// Returns the address of the feed of a search.
-fn feed(frame: &Frame, query: &SearchRequest) -> String {
+fn feed_url(frame: &Frame, query: &SearchRequest) -> String {
     let words = Some(("q", query.words.as_str())).filter(|(_, words)| !words.is_empty());
-    let pairs = words.into_iter().chain(filters(query));
+    let pairs = words.into_iter().chain(filter_pairs(query));
     url::with_query("/feeds/search.atom", pairs.chain([("lang", frame.language.tag())]))
 }
 
-fn form(frame: &Frame, query: &SearchRequest) -> Html {
+fn search_form(frame: &Frame, query: &SearchRequest) -> Html {
     html! {
         form.search role="search" action="/search" method="get" {
             input type="hidden" name="lang" value=(frame.language.tag());
-            @for (name, value) in filters(query) {
+            @for (name, value) in filter_pairs(query) {
                 input type="hidden" name=(name) value=(value);
             }
             label.hidden for="q" { (frame.text(general::SEARCH_LABEL)) }
@@ -241,7 +243,7 @@ fn form(frame: &Frame, query: &SearchRequest) -> Html {
     }
 }
 
-fn count(frame: &Frame, query: &SearchRequest, found: &SearchPage, is_blank: bool) -> Html {
+fn hit_count(frame: &Frame, query: &SearchRequest, found: &SearchPage, is_blank: bool) -> Html {
     html! {
         @if let Some(meant) = &found.corrected {
             p.meant {
@@ -249,11 +251,11 @@ fn count(frame: &Frame, query: &SearchRequest, found: &SearchPage, is_blank: boo
                 strong { (meant) } "."
             }
         }
-        @if let Some(all) = found.with_all_words {
+        @if let Some(with_all_words) = found.with_all_words {
             p.meant {
-                @if all == 0 { (frame.text(general::NONE_HAS_ALL)) }
+                @if with_all_words == 0 { (frame.text(general::NONE_HAS_ALL)) }
                 @else if query.sort == Sort::Relevance { (frame.text(general::BEST_FIRST)) }
-                @else { (frame.language.number(all)) " " (frame.text(search::HAVE_ALL)) }
+                @else { (frame.language.number(with_all_words)) " " (frame.text(search::HAVE_ALL)) }
             }
         }
         h2.count {
@@ -262,9 +264,8 @@ fn count(frame: &Frame, query: &SearchRequest, found: &SearchPage, is_blank: boo
             } @else {
                 (frame.counted(found.total, [general::HIT, general::HITS]))
             }
-            @if let Some(searched) = found.corrected.as_ref().or(Some(&query.words)) {
-                @if !searched.is_empty() { " " (frame.text(general::HITS_FOR)) " " q { (searched) } }
-            }
+            @let searched = found.corrected.as_ref().unwrap_or(&query.words);
+            @if !searched.is_empty() { " " (frame.text(general::HITS_FOR)) " " q { (searched) } }
         }
     }
 }
@@ -272,9 +273,10 @@ fn count(frame: &Frame, query: &SearchRequest, found: &SearchPage, is_blank: boo
 /// Shows one link to the matching notes, with their number as its text. Shows nothing if no note
 /// matches, or if the search has neither words nor a theme.
 fn notes_link(frame: &Frame, query: &SearchRequest, found: &SearchPage) -> Html {
-    let kinds = found.facets.iter().find(|facet| facet.name == Term::Kind.name());
-    let note = kind_name(DatasetKind::Note);
-    let notes = kinds.and_then(|kinds| kinds.values.iter().find(|kind| kind.value == note));
+    let kind_facet = found.facets.iter().find(|facet| facet.name == Term::Kind.name());
+    let note_kind = kind_name(DatasetKind::Note);
+    let notes = kind_facet
+        .and_then(|kind_facet| kind_facet.values.iter().find(|kind| kind.value == note_kind));
     let has_topic = !query.words.is_empty() || !query.filters.of(Term::Theme).is_empty();
 
     let about = query.filters.of(Term::Theme).iter().map(|theme| ("about", theme.as_str()));
@@ -293,12 +295,12 @@ fn notes_link(frame: &Frame, query: &SearchRequest, found: &SearchPage) -> Html 
 }
 
 /// Returns the filters of a search as query parameters.
-fn filters(query: &SearchRequest) -> Vec<(&'static str, &str)> {
+fn filter_pairs(query: &SearchRequest) -> Vec<(&'static str, &str)> {
     query.filters.selected().map(|(filter, value)| (filter.name(), value)).collect()
 }
 
 /// Returns the address of a search with other filters or another page.
-fn address(
+fn search_url(
     frame: &Frame,
     query: &SearchRequest,
     filters: &[(&'static str, &str)],
@@ -319,86 +321,103 @@ fn address(
 }
 
 fn facets(frame: &Frame, query: &SearchRequest, facets: &[Facet]) -> Html {
-    let active = filters(query);
-    let count = |term: Term| {
+    let active = filter_pairs(query);
+    let value_count = |term: Term| {
         let facet = facets.iter().find(|facet| facet.name == term.name());
         facet.map_or(0, |facet| facet.values.len())
     };
     // The publisher facet only repeats the agency facet if every agency publishes for itself.
-    let has_other_publishers = count(Term::Publisher) > count(Term::Agency)
+    let has_other_publishers = value_count(Term::Publisher) > value_count(Term::Agency)
         || facets.iter().any(|facet| facet.name == "listed_by");
 
-    let mut open: Vec<(Filter, Vec<&FacetValue>)> = facets
-        .iter()
-        .filter(|facet| has_other_publishers || facet.name != Term::Publisher.name())
-        .filter_map(|facet| {
-            let filter = Filter::of_facet(&facet.name)?;
-            // Notes have a page of their own.
-            let is_note = |value: &FacetValue| {
-                filter == Filter::Term(Term::Kind) && value.value == kind_name(DatasetKind::Note)
-            };
-            let is_open = |value: &&FacetValue| {
-                !active.contains(&(filter.name(), &value.value)) && !is_note(value)
-            };
-            let values: Vec<_> = facet.values.iter().filter(is_open).collect();
-            if values.is_empty() { None } else { Some((filter, values)) }
-        })
-        .collect();
+    let mut offered = Vec::new();
+    for facet in facets {
+        if facet.name == Term::Publisher.name() && !has_other_publishers {
+            continue;
+        }
+        let Some(filter) = Filter::of_facet(&facet.name) else { continue };
+        let values = selectable_values(facet, filter, &active);
+        if !values.is_empty() {
+            offered.push((filter, values));
+        }
+    }
 
     // The table filter is a single line, and comes first in addition to the others.
-    open.sort_by_key(|(filter, _)| *filter != Filter::HasTable);
-    let has_table = open.iter().any(|(filter, _)| *filter == Filter::HasTable);
-    let (first, others) = open.split_at(open.len().min(FACETS_SHOWN + usize::from(has_table)));
+    offered.sort_by_key(|(filter, _)| *filter != Filter::HasTable);
+    let has_table = offered.iter().any(|(filter, _)| *filter == Filter::HasTable);
+    let (unfolded, folded) =
+        offered.split_at(offered.len().min(FACETS_SHOWN + usize::from(has_table)));
 
     html! {
         h2 { (frame.text(general::FILTERS)) }
-        @for (filter, values) in first { (choices(frame, query, *filter, values)) }
-        @if !others.is_empty() {
+        @for (filter, values) in unfolded { (facet_section(frame, query, *filter, values)) }
+        @if !folded.is_empty() {
             details.others {
                 summary { (frame.text(general::MORE_FILTERS)) }
-                @for (filter, values) in others { (choices(frame, query, *filter, values)) }
+                @for (filter, values) in folded { (facet_section(frame, query, *filter, values)) }
             }
         }
     }
 }
 
-fn heading(frame: &Frame, filter: Filter) -> &'static str {
+/// Returns the values of a facet that are not among the `active` filters.
+fn selectable_values<'a>(
+    facet: &'a Facet,
+    filter: Filter,
+    active: &[(&str, &str)],
+) -> Vec<&'a FacetValue> {
+    let is_selectable = |value: &&FacetValue| {
+        let is_active = active.contains(&(filter.name(), &value.value));
+        // Notes have a page of their own.
+        let is_note =
+            filter == Filter::Term(Term::Kind) && value.value == kind_name(DatasetKind::Note);
+        !is_active && !is_note
+    };
+    facet.values.iter().filter(is_selectable).collect()
+}
+
+fn filter_name(frame: &Frame, filter: Filter) -> &'static str {
     match filter {
         Filter::Term(term) => frame.language.facet(term),
         Filter::HasTable => frame.text(general::HAS_TABLE),
     }
 }
 
-fn choices(frame: &Frame, query: &SearchRequest, filter: Filter, values: &[&FacetValue]) -> Html {
+fn facet_section(
+    frame: &Frame,
+    query: &SearchRequest,
+    filter: Filter,
+    values: &[&FacetValue],
+) -> Html {
     let (shown, more) = values.split_at(values.len().min(FACET_VALUES_SHOWN));
     html! {
-        h3 { (heading(frame, filter)) }
-        ul { @for value in shown { (choice(frame, query, filter, value)) } }
+        h3 { (filter_name(frame, filter)) }
+        ul { @for value in shown { (facet_link(frame, query, filter, value)) } }
         @if !more.is_empty() {
             details {
                 summary {
-                    "+ " (more.len()) span.hidden { " " (heading(frame, filter)) }
+                    "+ " (more.len()) span.hidden { " " (filter_name(frame, filter)) }
                 }
-                ul { @for value in more { (choice(frame, query, filter, value)) } }
+                ul { @for value in more { (facet_link(frame, query, filter, value)) } }
             }
         }
     }
 }
 
-fn choice(frame: &Frame, query: &SearchRequest, filter: Filter, value: &FacetValue) -> Html {
-    let mut with = filters(query);
-    with.push((filter.name(), &value.value));
+fn facet_link(frame: &Frame, query: &SearchRequest, filter: Filter, value: &FacetValue) -> Html {
+    let mut narrowed_filters = filter_pairs(query);
+    narrowed_filters.push((filter.name(), &value.value));
     html! {
         li {
-            a href=(address(frame, query, &with, None)) rel="nofollow" {
-                span { (label(frame, filter, value)) }
+            a href=(search_url(frame, query, &narrowed_filters, None)) rel="nofollow" {
+                span { (facet_label(frame, filter, value)) }
                 " " span.number { (frame.language.number(value.count)) }
             }
         }
     }
 }
 
-fn label(frame: &Frame, filter: Filter, value: &FacetValue) -> String {
+fn facet_label(frame: &Frame, filter: Filter, value: &FacetValue) -> String {
     match filter {
         Filter::Term(Term::Agency) => value.label.clone(),
         other => other.label(&value.value, frame.language),
@@ -406,7 +425,7 @@ fn label(frame: &Frame, filter: Filter, value: &FacetValue) -> String {
 }
 
 /// Shows the active filters, each with a link that removes it.
-fn chosen(frame: &Frame, query: &SearchRequest, found: &SearchPage) -> Html {
+fn active_filters(frame: &Frame, query: &SearchRequest, found: &SearchPage) -> Html {
     let active: Vec<(Filter, &str)> = query.filters.selected().collect();
     let name_of = |filter: Filter, value: &str| match filter {
         Filter::Term(Term::Agency) => match value.strip_prefix(LISTED_BY) {
@@ -419,7 +438,7 @@ fn chosen(frame: &Frame, query: &SearchRequest, found: &SearchPage) -> Html {
         other => other.label(value, frame.language),
     };
 
-    let without = |index: usize| -> Vec<(&'static str, &str)> {
+    let filters_without = |index: usize| -> Vec<(&'static str, &str)> {
         let others = active.iter().enumerate().filter(|(place, _)| *place != index);
         others.map(|(_, (filter, value))| (filter.name(), *value)).collect()
     };
@@ -429,15 +448,15 @@ fn chosen(frame: &Frame, query: &SearchRequest, found: &SearchPage) -> Html {
             ul.chosen {
                 @for (index, (filter, value)) in active.iter().enumerate() {
                     li {
-                        a href=(address(frame, query, &without(index), None)) {
+                        a href=(search_url(frame, query, &filters_without(index), None)) {
                             span.hidden { (frame.text(general::REMOVE_FILTER)) " " }
-                            (heading(frame, *filter)) ": " strong { (name_of(*filter, value)) }
+                            (filter_name(frame, *filter)) ": " strong { (name_of(*filter, value)) }
                             span aria-hidden="true" { " ×" }
                         }
                     }
                 }
                 @if active.len() > 1 {
-                    li { a.plain href=(address(frame, query, &[], None)) { (frame.text(general::REMOVE_ALL)) } }
+                    li { a.plain href=(search_url(frame, query, &[], None)) { (frame.text(general::REMOVE_ALL)) } }
                 }
             }
         }
@@ -452,7 +471,12 @@ fn agency_name<'a>(id: &str, found: &'a SearchPage) -> Option<&'a str> {
     counted.map(|known| known.label.as_str()).or_else(|| Some(hit()?.agency_name.as_str()))
 }
 
-fn show(frame: &Frame, hit: &DatasetSummary, leads: &Leads, highlighter: &mut Highlighter) -> Html {
+fn search_hit(
+    frame: &Frame,
+    hit: &DatasetSummary,
+    leads: &Leads,
+    highlighter: &mut Highlighter,
+) -> Html {
     let (title, title_language) = frame.title(&hit.title);
     // Many titles are the description with a year after it.
     let description =
@@ -462,7 +486,7 @@ fn show(frame: &Frame, hit: &DatasetSummary, leads: &Leads, highlighter: &mut Hi
         article.hit {
             h3 {
                 a href=(frame.path(&url::entry_page(hit.kind, &hit.id))) {
-                    span lang=[title_language] { (marked(title, highlighter)) }
+                    span lang=[title_language] { (highlighted(title, highlighter)) }
                 }
             }
             (leads.values(frame, hit))
@@ -476,10 +500,10 @@ fn show(frame: &Frame, hit: &DatasetSummary, leads: &Leads, highlighter: &mut Hi
                 p lang=[language] { (excerpt(text, highlighter)) }
             }
             p.tags {
-                @for keyword in matching(hit.keyword.iter().map(|word| word.text.as_str()), highlighter) {
+                @for keyword in matching_texts(hit.keyword.iter().map(|word| word.text.as_str()), highlighter) {
                     span.tag.keyword { mark { (keyword) } }
                 }
-                @for column in matching(hit.columns.iter().map(String::as_str), highlighter) {
+                @for column in matching_texts(hit.columns.iter().map(String::as_str), highlighter) {
                     span.tag.keyword { (frame.text(general::COLUMN)) " " mark { (column) } }
                 }
                 @if !hit.columns.is_empty() { span.tag { strong { (frame.text(general::HAS_TABLE)) } } }
@@ -492,65 +516,74 @@ fn show(frame: &Frame, hit: &DatasetSummary, leads: &Leads, highlighter: &mut Hi
 }
 
 /// Returns the first few texts that have words of the search, each once.
-fn matching<'a>(
+fn matching_texts<'a>(
     texts: impl Iterator<Item = &'a str>,
     highlighter: &mut Highlighter,
 ) -> Vec<&'a str> {
-    let mut found: Vec<&str> = Vec::new();
+    let mut matching: Vec<&str> = Vec::new();
     for text in texts {
-        if found.len() < KEYWORDS_SHOWN
-            && !found.contains(&text)
+        if matching.len() < KEYWORDS_SHOWN
+            && !matching.contains(&text)
             && !highlighter.marks(text).is_empty()
         {
-            found.push(text);
+            matching.push(text);
         }
     }
-    found
+    matching
 }
 
 /// Shows a text with the words of the search marked.
-fn marked(text: &str, highlighter: &mut Highlighter) -> Html {
+fn highlighted(text: &str, highlighter: &mut Highlighter) -> Html {
     let mut parts = Vec::new();
-    let mut done = 0;
+    let mut position = 0;
     for Range { start, end } in highlighter.marks(text) {
-        if let (Some(before), Some(word)) = (text.get(done..start), text.get(start..end)) {
+        if let (Some(before), Some(word)) = (text.get(position..start), text.get(start..end)) {
             parts.push((before, word));
-            done = end;
+            position = end;
         }
     }
     html! {
         @for (before, word) in parts { (before) mark { (word) } }
-        (text.get(done..).unwrap_or_default())
+        (text.get(position..).unwrap_or_default())
     }
 }
 
 /// Shows the part of a description around its first match, or else its beginning.
 fn excerpt(text: &str, highlighter: &mut Highlighter) -> Html {
-    let flat = one_line(text);
-    let first = highlighter.marks(&flat).first().map_or(0, |mark| mark.start);
-    let before = flat.get(..first).unwrap_or_default();
-    let lead = before.char_indices().rev().nth(LEAD_CHARS_MAX).map_or(0, |(at, _)| at);
+    let line = one_line(text);
+    let first_match = highlighter.marks(&line).first().map_or(0, |mark| mark.start);
+    let start = excerpt_start(line.get(..first_match).unwrap_or_default());
 
-    // If the match is within the first lines, the excerpt starts at the beginning.
-    let begin = if before.chars().count() < EXCERPT_CHARS_MAX - LEAD_CHARS_MAX {
-        0
-    } else {
-        before.get(lead..).and_then(|rest| rest.find(' ')).map_or(lead, |space| lead + space + 1)
-    };
-
-    let rest = flat.get(begin..).unwrap_or_default();
-    let (shown, is_cut) = match rest.char_indices().nth(EXCERPT_CHARS_MAX) {
-        None => (rest, false),
+    let from_start = line.get(start..).unwrap_or_default();
+    let (shown, is_cut) = match from_start.char_indices().nth(EXCERPT_CHARS_MAX) {
+        None => (from_start, false),
         Some((end, _)) => {
-            let cut = rest.get(..end).unwrap_or_default();
-            (cut.rsplit_once(' ').map_or(cut, |(words, _)| words), true)
+            let cut = from_start.get(..end).unwrap_or_default();
+            let whole_words = cut.rsplit_once(' ').map_or(cut, |(words, _)| words);
+            (whole_words, true)
         }
     };
 
     html! {
-        @if begin > 0 { "… " }
-        (marked(shown, highlighter))
+        @if start > 0 { "… " }
+        (highlighted(shown, highlighter))
         @if is_cut { " …" }
+    }
+}
+
+/// Returns the byte offset at which an excerpt starts, given the text before the first match.
+fn excerpt_start(before_match: &str) -> usize {
+    // If the match is within the first lines, the excerpt starts at the beginning.
+    if before_match.chars().count() < EXCERPT_CHARS_MAX - LEAD_CHARS_MAX {
+        return 0;
+    }
+
+    // Otherwise it starts at the first whole word of the context before the match.
+    let context_start =
+        before_match.char_indices().rev().nth(LEAD_CHARS_MAX).map_or(0, |(offset, _)| offset);
+    match before_match.get(context_start..).and_then(|context| context.find(' ')) {
+        Some(space) => context_start + space + 1,
+        None => context_start,
     }
 }
 
@@ -561,7 +594,7 @@ mod tests {
     #[test]
     fn highlighted_text_is_escaped() {
         let mut highlighter = Highlighter::new("luft script");
-        let shown = marked("Luft & <script>luft</script>", &mut highlighter).into_string();
+        let shown = highlighted("Luft & <script>luft</script>", &mut highlighter).into_string();
         assert_eq!(
             shown,
             "<mark>Luft</mark> &amp; &lt;<mark>script</mark>&gt;<mark>luft</mark>&lt;/\

@@ -64,8 +64,8 @@ pub(crate) fn page(frame: &Frame, sources: &[Source]) -> Html {
                     Plain(words("Senast läst", "Last read")),
                     Optional(words("Nästa gång", "Next read")),
                     Plain(words("Senaste ändring", "Last change")),
-                ], &html! { @for source in sources { (row(language, source)) } }))
-                @for source in sources.iter() { (advice(language, source)) }
+                ], &html! { @for source in sources { (source_row(language, source)) } }))
+                @for source in sources.iter() { (source_warnings(language, source)) }
             }
             p.quiet {
                 (pick(
@@ -78,12 +78,13 @@ pub(crate) fn page(frame: &Frame, sources: &[Source]) -> Html {
             p { a href=(frame.path("/share/sources")) { (frame.text(admin::MANAGE)) } }
         }
     };
-    frame.around(name(language), &html! {}, &main)
+    frame.in_layout(name(language), &html! {}, &main)
 }
 
-fn row(language: Language, source: &Source) -> Html {
+fn source_row(language: Language, source: &Source) -> Html {
     let never = pick(language, "aldrig", "never");
-    let changed = source.runs.iter().find(|run| run.created + run.changed + run.withdrawn > 0);
+    let last_changing_run =
+        source.runs.iter().find(|run| run.created + run.changed + run.withdrawn > 0);
     html! {
         tr {
             th scope="row" { code { (source.id) } }
@@ -97,7 +98,7 @@ fn row(language: Language, source: &Source) -> Html {
                 }
             }
             td {
-                @match changed {
+                @match last_changing_run {
                     Some(run) => {
                         (moment(run.started_at)) ": "
                         "+" (language.number(run.created)) " "
@@ -130,7 +131,7 @@ pub(crate) fn state(language: Language, source: &Source) -> Html {
 }
 
 /// Warns about a source's failed harvest or vanished records, and suggests an action.
-fn advice(language: Language, source: &Source) -> Html {
+fn source_warnings(language: Language, source: &Source) -> Html {
     let failed = source.runs.first().is_some_and(|run| run.outcome == Outcome::Failed);
     html! {
         @if failed && source.error.is_some() {

@@ -23,7 +23,7 @@ use super::dataset::files::rows;
 use super::dataset::{beginning, reading};
 use super::table::combined::is_municipal;
 use super::table::sheet::TableView;
-use super::table::{self, Contents, cut, number};
+use super::table::{self, Contents, number, truncate};
 use crate::components::layout::Frame;
 use crate::i18n::{general, specification as msg};
 
@@ -88,7 +88,7 @@ impl Layout<'_> {
         }
     }
 
-    fn around(&self, frame: &Frame, content: &Html) -> Html {
+    fn in_layout(&self, frame: &Frame, content: &Html) -> Html {
         let specification = self.specification;
         let title = &specification.title;
         let description = specification.description.as_deref();
@@ -117,7 +117,7 @@ impl Layout<'_> {
 
         let frame =
             frame.with_preview(description.unwrap_or_default(), &self.tab.path(specification));
-        frame.around(&format!("{title} – {}", frame.text(self.tab.name())), &html! {}, &main)
+        frame.in_layout(&format!("{title} – {}", frame.text(self.tab.name())), &html! {}, &main)
     }
 }
 
@@ -138,7 +138,7 @@ pub(crate) fn page(
         }
     };
     Layout { specification, tab: Tab::Rows, lead, sheet: Some(sheet) }
-        .around(&contents.picture.previewed(frame, sheet), &content)
+        .in_layout(&contents.picture.previewed(frame, sheet), &content)
 }
 
 /// Leads from a table without rows to the instructions for joining.
@@ -147,18 +147,30 @@ fn invitation(frame: &Frame, specification: &Specification) -> Html {
     html! { p { a.button href=(link) { (frame.text(msg::JOIN)) } } }
 }
 
-/// Returns the publishers whose shared rows are missing, those that share only some of their data,
-/// and those that share none.
-fn incomplete(source: &CombinedTable) -> [BTreeSet<&str>; 3] {
-    let included = publishers(source);
-    let missing =
-        || source.missing.iter().map(|file| (file.participant.publisher.as_str(), file.reason));
-    let lost = missing().filter(|(_, reason)| reason.makes_partial()).map(|(name, _)| name);
-    let lost: BTreeSet<&str> = lost.collect();
-    let absent = missing().map(|(name, _)| name);
-    let (lacking, absent): (BTreeSet<&str>, BTreeSet<&str>) =
-        absent.filter(|name| !lost.contains(name)).partition(|name| included.contains(name));
-    [lost, lacking, absent]
+/// The publishers that a combined table does not have all rows of.
+struct IncompletePublishers<'a> {
+    /// Those whose shared rows are missing.
+    rows_lost: BTreeSet<&'a str>,
+    /// Those that share only some of their data.
+    sharing_some: BTreeSet<&'a str>,
+    /// Those that share none.
+    sharing_none: BTreeSet<&'a str>,
+}
+
+impl<'a> IncompletePublishers<'a> {
+    fn of(source: &'a CombinedTable) -> Self {
+        let partial_files = source.missing.iter().filter(|file| file.reason.makes_partial());
+        let rows_lost: BTreeSet<&str> =
+            partial_files.map(|file| file.participant.publisher.as_str()).collect();
+
+        let included = publishers(source);
+        let with_missing_files =
+            source.missing.iter().map(|file| file.participant.publisher.as_str());
+        let (sharing_some, sharing_none) = with_missing_files
+            .filter(|name| !rows_lost.contains(name))
+            .partition(|name| included.contains(name));
+        Self { rows_lost, sharing_some, sharing_none }
+    }
 }
 
 /// Names the publishers whose rows are missing, and the agencies whose records are.
@@ -171,17 +183,21 @@ fn why_partial(frame: &Frame, source: &CombinedTable, lost: &BTreeSet<&str>) -> 
 
 /// Returns the warnings of [`lead`] as text, for a figure that is shown away from its page.
 pub(crate) fn gaps(frame: &Frame, source: &CombinedTable) -> Vec<String> {
-    let [lost, lacking, _] = incomplete(source);
+    let IncompletePublishers { rows_lost, sharing_some, .. } = IncompletePublishers::of(source);
     let mut warnings = Vec::new();
     if source.is_partial() {
         warnings.push(format!(
             "{} {}",
             frame.text(msg::PARTIAL),
-            why_partial(frame, source, &lost)
+            why_partial(frame, source, &rows_lost)
         ));
     }
-    if !lacking.is_empty() {
-        warnings.push(format!("{} {}.", frame.text(msg::NOT_ALL_SHARED), names(frame, &lacking)));
+    if !sharing_some.is_empty() {
+        warnings.push(format!(
+            "{} {}.",
+            frame.text(msg::NOT_ALL_SHARED),
+            names(frame, &sharing_some)
+        ));
     }
     warnings
 }
@@ -189,7 +205,8 @@ pub(crate) fn gaps(frame: &Frame, source: &CombinedTable) -> Vec<String> {
 /// Names the participants, and states whose rows are missing.
 fn lead(frame: &Frame, source: &CombinedTable) -> Html {
     let included = publishers(source);
-    let [lost, lacking, absent] = incomplete(source);
+    let IncompletePublishers { rows_lost, sharing_some, sharing_none } =
+        IncompletePublishers::of(source);
     let missing_url = frame.path(&format!("{}#missing", Tab::Coverage.path(&source.specification)));
 
     html! {
@@ -204,21 +221,21 @@ fn lead(frame: &Frame, source: &CombinedTable) -> Html {
                 }
                 (names(frame, &included)) "."
             }
-            @if !absent.is_empty() {
-                " " a href=(missing_url) { (frame.text(msg::NO_ROWS_FROM)) " " (names(frame, &absent)) } "."
+            @if !sharing_none.is_empty() {
+                " " a href=(missing_url) { (frame.text(msg::NO_ROWS_FROM)) " " (names(frame, &sharing_none)) } "."
             }
         }
-        @if !lacking.is_empty() {
+        @if !sharing_some.is_empty() {
             p.warning.doubts role="note" {
                 span aria-hidden="true" { "⚠ " } (frame.text(msg::NOT_ALL_SHARED)) " "
-                (names(frame, &lacking)) ". " a href=(missing_url) { (frame.text(msg::SEE_WHY)) }
+                (names(frame, &sharing_some)) ". " a href=(missing_url) { (frame.text(msg::SEE_WHY)) }
             }
         }
         @if source.is_partial() {
             p.warning.doubts #partial role="note" {
                 strong { span aria-hidden="true" { "⚠ " } (frame.text(msg::PARTIAL)) } " "
-                (why_partial(frame, source, &lost))
-                @if !lost.is_empty() {
+                (why_partial(frame, source, &rows_lost))
+                @if !rows_lost.is_empty() {
                     " " (frame.text(msg::PARTIAL_EFFECT)) " "
                     @if source.lacks(Absence::Pending) { (frame.text(msg::RELOAD)) " " }
                     a href=(missing_url) { (frame.text(msg::SEE_WHY)) }
@@ -234,11 +251,16 @@ fn publishers(source: &CombinedTable) -> BTreeSet<&str> {
 }
 
 /// Names a few publishers, and counts the others.
-pub(crate) fn names(frame: &Frame, all: &BTreeSet<&str>) -> String {
-    let named = if all.len() > NAMED_MAX { 3 } else { NAMED_MAX };
-    let mut parts: Vec<String> = all.iter().take(named).copied().map(cut).collect();
-    if all.len() > named {
-        parts.push(format!("{} {}", number(frame, all.len() - named), frame.text(msg::MORE)));
+pub(crate) fn names(frame: &Frame, publishers: &BTreeSet<&str>) -> String {
+    let named_count = if publishers.len() > NAMED_MAX { 3 } else { NAMED_MAX };
+    let mut parts: Vec<String> =
+        publishers.iter().take(named_count).copied().map(truncate).collect();
+    if publishers.len() > named_count {
+        parts.push(format!(
+            "{} {}",
+            number(frame, publishers.len() - named_count),
+            frame.text(msg::MORE)
+        ));
     }
     let last = parts.pop().unwrap_or_default();
     if parts.is_empty() {
@@ -251,7 +273,7 @@ pub(crate) fn names(frame: &Frame, all: &BTreeSet<&str>) -> String {
 /// Joins the first `max` texts with commas, and counts the others.
 fn listed<'a>(frame: &Frame, texts: impl ExactSizeIterator<Item = &'a str>, max: usize) -> String {
     let more = texts.len().saturating_sub(max);
-    let shown = texts.take(max).map(cut).collect::<Vec<_>>().join(", ");
+    let shown = texts.take(max).map(truncate).collect::<Vec<_>>().join(", ");
     format!("{shown}{}", and_more(frame, more))
 }
 

@@ -17,7 +17,7 @@ use maud::{Html, html};
 use super::dataset::files::rows;
 use super::specification::names;
 use super::table::sheet::TableView;
-use super::table::{self, Contents, cut, filters, number};
+use super::table::{self, Contents, filters, number, truncate};
 use crate::components::layout::Frame;
 use crate::i18n::{general, sql as msg};
 
@@ -55,7 +55,7 @@ impl Candidate {
         let fields: Vec<_> =
             fields.iter().map(|(field, value)| (format!("{name}.{field}"), *value)).collect();
         Self {
-            title: cut(title),
+            title: truncate(title),
             detail,
             parameters: url::query(fields.iter().map(|(name, value)| (&**name, *value))),
         }
@@ -70,10 +70,10 @@ fn table_name(query: &SqlQuery, title: &str) -> String {
         .split(|letter: char| !letter.is_alphabetic())
         .find(|part| (5..40).contains(&part.len()) && !RESERVED.contains(part))
         .unwrap_or("data");
-    let mut names = [word.to_owned()]
+    let mut candidates = [word.to_owned()]
         .into_iter()
         .chain((2..=TABLES_MAX + 1).map(|number| format!("{word}{number}")));
-    names.find(|name| !query.tables.contains_key(name)).unwrap_or_default()
+    candidates.find(|name| !query.tables.contains_key(name)).unwrap_or_default()
 }
 
 /// Links to a request on a table as SQL.
@@ -85,14 +85,14 @@ pub(crate) fn edit_link(frame: &Frame, sheet: &TableView, request: &Request) -> 
         }
         Some(Err(_)) | None => return html! {},
     }
-    let Some(mut named) = sheet.table.as_sql_table() else { return html! {} };
-    named.edition = Some(sheet.given(EDITION).to_owned()).filter(|hash| !hash.is_empty());
+    let Some(mut sql_table) = sheet.table.as_sql_table() else { return html! {} };
+    sql_table.edition = Some(sheet.parameter(EDITION).to_owned()).filter(|hash| !hash.is_empty());
 
     let title = sheet.table.file_and_edition().map(|(file, _)| file).or(sheet.table.name());
     let mut query = SqlQuery::default();
     let name = table_name(&query, title.unwrap_or_default());
     query.sql = sheet.table.statement(&name, request);
-    query.tables.insert(name, named);
+    query.tables.insert(name, sql_table);
     let link = link(PATH, &query, &[("lang", frame.language.tag())]);
     html! { p.rests { a href=(link) rel="nofollow" { (frame.text(msg::EDIT)) } } }
 }
@@ -102,76 +102,98 @@ pub(crate) fn page(frame: &Frame, editor: &Editor) -> Html {
     let main = html! {
         div.wide.sheet.sql {
             h1 { (frame.text(msg::TITLE)) }
-            form #query method="get" action=(PATH) {
-                input type="hidden" name="lang" value=(frame.language.tag());
-                div.field {
-                    label for="sql" { (frame.text(msg::QUERY)) }
-                    textarea #sql name="sql" rows=(query.sql.lines().count().clamp(4, 12) + 1) spellcheck="false"
-                        autocapitalize="off" aria-invalid=[error.as_ref().map(|_| "true")] { (query.sql) }
-                }
-                // The first parameter is the SQL text, which has its own field.
-                @for (name, value) in query.parameters().iter().skip(1) { input type="hidden" name=(name) value=(value); }
-                p.buttons {
-                    button.button type="submit" { (frame.text(msg::RUN)) }
-                    a href="#tables" { (frame.text(msg::TABLES)) }
-                }
-            }
-            @if let Some(error) = error { (table::explain(frame, &error.refusal, &place(frame, &query.sql, error))) }
-            @if let Some((sheet, contents)) = result { div #result {
-                p.quiet.rests { (frame.text(msg::BY_VISITOR)) }
-                (filters::active(frame, sheet))
-                @match &contents.listing {
-                    Ok(listing) => (table::result(frame, sheet, listing, contents, &contents.picture.form(frame, sheet))),
-                    Err(refusal) => (table::refused(frame, sheet, refusal)),
-                }
-            } }
+            (query_form(frame, query, error.is_some()))
+            @if let Some(error) = error { (table::explain(frame, &error.refusal, &error_position(frame, &query.sql, error))) }
+            @if let Some((sheet, contents)) = result { (query_result(frame, sheet, contents)) }
             section #tables {
                 h2 { (frame.text(msg::TABLES)) }
                 @if tables.is_empty() { p { (frame.text(msg::NO_TABLES)) } }
-                @for (source, table) in tables { (described(frame, source, table, result.is_none())) }
-                @if tables.len() < TABLES_MAX { (search(frame, editor.found.as_deref())) }
+                @for (source, table) in tables { (table_description(frame, source, table, result.is_none())) }
+                @if tables.len() < TABLES_MAX { (table_search(frame, editor.found.as_deref())) }
             }
-            @if let Some(downloads) = result.as_ref().and_then(|(sheet, contents)| contents.downloads(sheet)) { (downloads.section(frame)) }
+            @if let Some((sheet, contents)) = result && let Some(downloads) = contents.downloads(sheet) {
+                (downloads.section(frame))
+            }
         }
     };
-    frame.around(frame.text(msg::TITLE), &html! { meta name="robots" content="noindex"; }, &main)
+    frame.in_layout(frame.text(msg::TITLE), &html! { meta name="robots" content="noindex"; }, &main)
+}
+
+fn query_form(frame: &Frame, query: &SqlQuery, has_error: bool) -> Html {
+    let text_rows = query.sql.lines().count().clamp(4, 12) + 1;
+    html! {
+        form #query method="get" action=(PATH) {
+            input type="hidden" name="lang" value=(frame.language.tag());
+            div.field {
+                label for="sql" { (frame.text(msg::QUERY)) }
+                textarea #sql name="sql" rows=(text_rows) spellcheck="false"
+                    autocapitalize="off" aria-invalid=[has_error.then_some("true")] { (query.sql) }
+            }
+            // The first parameter is the SQL text, which has its own field.
+            @for (name, value) in query.parameters().iter().skip(1) {
+                input type="hidden" name=(name) value=(value);
+            }
+            p.buttons {
+                button.button type="submit" { (frame.text(msg::RUN)) }
+                a href="#tables" { (frame.text(msg::TABLES)) }
+            }
+        }
+    }
+}
+
+fn query_result(frame: &Frame, sheet: &TableView, contents: &Contents) -> Html {
+    html! {
+        div #result {
+            p.quiet.rests { (frame.text(msg::BY_VISITOR)) }
+            (filters::active(frame, sheet))
+            @match &contents.listing {
+                Ok(listing) => {
+                    @let chart_form = contents.picture.form(frame, sheet);
+                    (table::result(frame, sheet, listing, contents, &chart_form))
+                },
+                Err(refusal) => (table::refused(frame, sheet, refusal)),
+            }
+        }
+    }
 }
 
 /// Shows the line of an error, with its word marked.
-fn place(frame: &Frame, sql: &str, error: &SqlError) -> Html {
+fn error_position(frame: &Frame, sql: &str, error: &SqlError) -> Html {
     let Some((line, column)) = error.place else { return html! {} };
-    let text = sql.lines().nth(line.saturating_sub(1) as usize).unwrap_or_default();
-    let start = text
+    // Lines and columns are counted from 1.
+    let line_text = sql.lines().nth(line.saturating_sub(1) as usize).unwrap_or_default();
+    let word_start = line_text
         .char_indices()
         .nth(column.saturating_sub(1) as usize)
-        .map_or(text.len(), |(offset, _)| offset);
-    let (before, rest) = text.split_at(start);
-    let separator = rest.char_indices().skip(1).find(|(_, letter)| " ,()".contains(*letter));
-    let end = separator.map_or(rest.len(), |(offset, _)| offset);
+        .map_or(line_text.len(), |(offset, _)| offset);
+    let (before, from_word) = line_text.split_at(word_start);
+    let separator = from_word.char_indices().skip(1).find(|(_, letter)| " ,()".contains(*letter));
+    let word_length = separator.map_or(from_word.len(), |(offset, _)| offset);
     html! {
         p { (frame.text(msg::LINE)) " " (line) ", " (frame.text(msg::COLUMN)) " " (column) ": "
-            code { (before) mark { (rest[..end]) } (rest[end..]) } }
+            code { (before) mark { (from_word[..word_length]) } (from_word[word_length..]) } }
     }
 }
 
 /// Shows the source and the columns of a table.
-fn described(frame: &Frame, source: &SqlSource, table: &OpenTable, is_open: bool) -> Html {
+fn table_description(frame: &Frame, source: &SqlSource, table: &OpenTable, is_open: bool) -> Html {
     let provenance = &source.rows;
     let columns = typed_columns(table.fields());
     let file = if source.specification.is_none() { provenance.editions.first() } else { None };
-    let path = source
-        .specification
-        .map(|id| format!("/specification/{id}/coverage"))
-        .or(file.map(|edition| format!("/dataset/{}", edition.origin.dataset)));
+    let path = match source.specification {
+        Some(id) => Some(format!("/specification/{id}/coverage")),
+        None => file.map(|edition| format!("/dataset/{}", edition.origin.dataset)),
+    };
+    let publishers = provenance.editions.iter().map(|edition| &*edition.origin.publisher).collect();
 
     html! {
         h3 { code { (source.name) } }
         p {
-            a href=[path.map(|target| frame.path(&target))] { (cut(&source.title)) } ": "
+            a href=[path.map(|target| frame.path(&target))] { (truncate(&source.title)) } ": "
             (rows(frame, table.rows() as u64)) " " (frame.text(general::FROM)) " "
-            (names(frame, &provenance.editions.iter().map(|edition| &*edition.origin.publisher).collect()))
-            @if let Some(edition) = file { " · " (cut(&edition.file)) ", " (Day::of(edition.issued_at).long(frame.language)) }
-            " · " @if provenance.licences.is_empty() { (frame.text(msg::NO_LICENCE)) } @else { (cut(&provenance.licences.join(", "))) }
+            (names(frame, &publishers))
+            @if let Some(edition) = file { " · " (truncate(&edition.file)) ", " (Day::of(edition.issued_at).long(frame.language)) }
+            " · " @if provenance.licences.is_empty() { (frame.text(msg::NO_LICENCE)) } @else { (truncate(&provenance.licences.join(", "))) }
             " " button.small type="submit" form="query" name="_remove" value=(source.name) {
                 (frame.text(msg::REMOVE)) span.hidden { " " (source.name) }
             }
@@ -180,8 +202,9 @@ fn described(frame: &Frame, source: &SqlSource, table: &OpenTable, is_open: bool
             summary { (frame.text(general::COLUMNS)) " (" (number(frame, columns.len())) ")" }
             ul.sql-columns {
                 @for column in columns.iter().take(COLUMNS_MAX) { li {
-                    code { (cut(&identifier(&column.name))) } " " small { (type_name(column.value_type)) }
-                    @if let Some(unit) = table.fields().get(column.index).and_then(|field| field.column().unit()) { small { ", " (cut(unit)) } }
+                    code { (truncate(&identifier(&column.name))) } " " small { (type_name(column.value_type)) }
+                    @let unit = table.fields().get(column.index).and_then(|field| field.column().unit());
+                    @if let Some(unit) = unit { small { ", " (truncate(unit)) } }
                 } }
                 @if columns.len() > COLUMNS_MAX { li { "…" } }
             }
@@ -202,7 +225,7 @@ const fn type_name(value_type: ValueType) -> &'static str {
 }
 
 /// Shows the search for more tables. Its controls belong to the query's form, so that no edit is lost.
-fn search(frame: &Frame, found: Option<&[Candidate]>) -> Html {
+fn table_search(frame: &Frame, found: Option<&[Candidate]>) -> Html {
     html! {
         div.field {
             label for="find" { (frame.text(msg::FIND)) }
@@ -210,11 +233,11 @@ fn search(frame: &Frame, found: Option<&[Candidate]>) -> Html {
         }
         p { button.button.second type="submit" form="query" { (frame.text(msg::SEARCH)) } }
         @if found.is_some_and(<[_]>::is_empty) { p role="status" { (frame.text(msg::NONE_FOUND)) } }
-        @for it in found.unwrap_or_default() { p {
-            button.small type="submit" form="query" name="_add" value=(it.parameters) {
-                (frame.text(msg::ADD)) span.hidden { " " (it.title) }
+        @for candidate in found.unwrap_or_default() { p {
+            button.small type="submit" form="query" name="_add" value=(candidate.parameters) {
+                (frame.text(msg::ADD)) span.hidden { " " (candidate.title) }
             }
-            " " strong { (it.title) } " " span.quiet { (cut(&it.detail)) }
+            " " strong { (candidate.title) } " " span.quiet { (truncate(&candidate.detail)) }
         } }
     }
 }

@@ -36,11 +36,11 @@ pub(crate) fn page(
 ) -> Result<Html, IndexError> {
     let front = &index.front(today)?;
     let shown = front.news.agencies.iter().take(NEWS_SHOWN);
-    let rows = shown.map(|news| {
+    let news_items = shown.map(|news| {
         let is_edition = index.is_new_edition(news)?;
-        Ok(row(frame, news, (is_edition, front.news.is_cut), today))
+        Ok(news_item(frame, news, is_edition, front.news.is_cut, today))
     });
-    let rows: Vec<Html> = rows.collect::<Result<_, IndexError>>()?;
+    let news_items: Vec<Html> = news_items.collect::<Result<_, IndexError>>()?;
 
     let specifications = specification::list::featured(frame, index)?;
     let previews = Previews::find(frame, index, tables, today, front.own > 0)?;
@@ -55,7 +55,7 @@ pub(crate) fn page(
                     (for_staff(frame))
                 } @else {
                     p.lede { (frame.site().welcome().unwrap_or_else(|| frame.text(msg::LEDE))) }
-                    (form(frame))
+                    (search_form(frame))
                     (shortcuts(frame, front))
                     (key_figures(frame, front, previews.total, combined))
                 }
@@ -66,12 +66,12 @@ pub(crate) fn page(
             (themes(frame, &front.themes))
             (recent_tables(frame, &previews))
             (specifications)
-            (news(frame, &front.news, &rows))
+            (news(frame, &front.news, &news_items))
         }
     };
 
     let teaser = (front.datasets > 0).then(|| description(frame, front));
-    Ok(frame.with_preview(&teaser.unwrap_or_default(), "/").around(
+    Ok(frame.with_preview(&teaser.unwrap_or_default(), "/").in_layout(
         &frame.site_name(),
         &html! {},
         &main,
@@ -83,14 +83,15 @@ pub(crate) fn page(
 fn heading(frame: &Frame, front: &StartPage) -> String {
     let name = frame.site_name();
     let from = frame.text(msg::OPEN_DATA_FROM);
-    let others = front.agencies.saturating_sub(u64::from(front.own > 0));
-    let is_default = frame.agency().is_some_and(|agency| name == format!("{from} {agency}"));
-    if others == 0 || !is_default {
+    let has_own_data = front.own > 0;
+    let other_agencies = front.agencies.saturating_sub(u64::from(has_own_data));
+    let has_default_name = frame.agency().is_some_and(|agency| name == format!("{from} {agency}"));
+    if other_agencies == 0 || !has_default_name {
         return name;
     }
 
-    let count = frame.language.number(others);
-    match (front.own > 0, others) {
+    let count = frame.language.number(other_agencies);
+    match (has_own_data, other_agencies) {
         (true, 1) => format!("{name} {}", frame.text(msg::AND_ONE_OTHER)),
         (true, _) => {
             format!(
@@ -116,6 +117,7 @@ pub(super) fn for_staff(frame: &Frame) -> Html {
 
 /// Shows the totals that are not zero, each as a link to the list that it counts.
 fn key_figures(frame: &Frame, front: &StartPage, tables: u64, combined: u64) -> Html {
+    // A figure that would add nothing is set to zero, which hides it.
     let agencies = if front.agencies > 1 { front.agencies } else { 0 };
     let tables = if tables == front.datasets { 0 } else { tables };
     let figures = [
@@ -156,19 +158,19 @@ fn own_data(
         limit: OWN_NAMED + previews.own.len(),
         ..SearchRequest::default()
     })?;
-    let mut named = newest.datasets;
-    named.retain(|dataset| previews.own.iter().all(|(id, _)| *id != dataset.id));
-    named.truncate(OWN_NAMED);
+    let mut without_preview = newest.datasets;
+    without_preview.retain(|dataset| previews.own.iter().all(|(id, _)| *id != dataset.id));
+    without_preview.truncate(OWN_NAMED);
 
     Ok(html! {
         section #own {
             h2 { (frame.text(msg::OWN_DATA)) }
             @if !previews.own.is_empty() { ul.previews { @for (_, card) in &previews.own { li { (card) } } } }
-            @if !named.is_empty() {
-                ul.named { @for dataset in &named { li { (frame.dataset_link(dataset.id, &dataset.title)) } } }
+            @if !without_preview.is_empty() {
+                ul.named { @for dataset in &without_preview { li { (frame.dataset_link(dataset.id, &dataset.title)) } } }
             }
-            @if newest.total > (named.len() + previews.own.len()) as u64 {
-                p { a href=(of_agency(frame, &agency)) { (frame.text(msg::ALL_OWN)) " (" (frame.language.number(newest.total)) ")" } }
+            @if newest.total > (without_preview.len() + previews.own.len()) as u64 {
+                p { a href=(agency_search_url(frame, &agency)) { (frame.text(msg::ALL_OWN)) " (" (frame.language.number(newest.total)) ")" } }
             }
         }
     })
@@ -204,7 +206,7 @@ fn description(frame: &Frame, front: &StartPage) -> String {
     format!("{lead} {datasets} {name}{from}, {}.", text(msg::AT_SOURCE))
 }
 
-fn form(frame: &Frame) -> Html {
+fn search_form(frame: &Frame) -> Html {
     html! {
         form.search role="search" action="/search" method="get" {
             input type="hidden" name="lang" value=(frame.language.tag());
@@ -222,7 +224,7 @@ fn shortcuts(frame: &Frame, front: &StartPage) -> Html {
         p.shortcuts {
             a href=(frame.path("/search")) { (frame.text(msg::EVERYTHING)) }
             @if has_own_and_others && let Some(name) = frame.agency() {
-                a href=(of_agency(frame, &front.agency.to_string())) {
+                a href=(agency_search_url(frame, &front.agency.to_string())) {
                     (frame.text(msg::ONLY_OWN)) " " (name)
                 }
             }
@@ -230,7 +232,7 @@ fn shortcuts(frame: &Frame, front: &StartPage) -> Html {
     }
 }
 
-fn of_agency(frame: &Frame, id: &str) -> String {
+fn agency_search_url(frame: &Frame, id: &str) -> String {
     frame.url("/search", [("sort", "modified"), ("agency", id)])
 }
 
@@ -282,7 +284,7 @@ fn news(frame: &Frame, news: &News, rows: &[Html]) -> Html {
 
 /// Shows an agency's latest change. With `is_cut`, the number of its other changes is a lower
 /// bound.
-fn row(frame: &Frame, news: &AgencyNews, (is_edition, is_cut): (bool, bool), today: Day) -> Html {
+fn news_item(frame: &Frame, news: &AgencyNews, is_edition: bool, is_cut: bool, today: Day) -> Html {
     let others = news.datasets - 1;
     html! {
         time datetime=(news.on) { (in_words(frame.language, news.on, today)) }
@@ -292,7 +294,7 @@ fn row(frame: &Frame, news: &AgencyNews, (is_edition, is_cut): (bool, bool), tod
             (frame.dataset_link(news.latest, &news.title))
             @if others > 0 {
                 " " (frame.text(if is_edition { msg::AND_CHANGED } else { general::AND })) " "
-                a href=(of_agency(frame, &news.agency.to_string())) {
+                a href=(agency_search_url(frame, &news.agency.to_string())) {
                     @if is_cut { (frame.text(general::AT_LEAST)) " " }
                     (frame.language.number(others)) " " (frame.text(msg::OTHER))
                 }

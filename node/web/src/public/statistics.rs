@@ -45,7 +45,7 @@ pub(crate) fn tabs(frame: &Frame, view: View, agency: Option<&str>) -> Html {
         (View::Council, "/federation/council", network::COUNCIL),
         (View::Status, "/federation", network::STATUS),
     ];
-    let parts = [
+    let report_parts = [
         (View::Report, "/report", general::OVERVIEW),
         (View::Overview, "/insight", msg::TITLE),
         (View::Quality, "/quality", msg::QUALITY),
@@ -53,17 +53,19 @@ pub(crate) fn tabs(frame: &Frame, view: View, agency: Option<&str>) -> Html {
         (View::FailedSearches, "/insight/sought", used::FAILED_SEARCHES),
     ];
 
-    let page = if parts.iter().any(|(part, ..)| *part == view) { View::Report } else { view };
+    let current_tab =
+        if report_parts.iter().any(|(part, ..)| *part == view) { View::Report } else { view };
     html! {
         nav.tabs aria-label=(frame.text(general::NETWORK)) {
             @for (tab, path, name) in pages {
-                @if tab != View::Listed || tab == page || frame.has_listings() {
-                    a href=(frame.path(path)) aria-current=[(tab == page).then_some("true")] { (frame.text(name)) }
+                @let is_empty_list = tab == View::Listed && !frame.has_listings();
+                @if tab == current_tab || !is_empty_list {
+                    a href=(frame.path(path)) aria-current=[(tab == current_tab).then_some("true")] { (frame.text(name)) }
                 }
             }
         }
-        @if page == View::Report { nav.options aria-label=(frame.text(msg::VIEWS)) {
-            @for (tab, path, name) in parts {
+        @if current_tab == View::Report { nav.options aria-label=(frame.text(msg::VIEWS)) {
+            @for (tab, path, name) in report_parts {
                 @let agency = if tab == View::FailedSearches { None } else { agency };
                 a href=(frame.url(path, agency.map(|id| ("agency", id))))
                     aria-current=[(tab == view).then_some("page")] { (frame.text(name)) }
@@ -88,7 +90,7 @@ pub(crate) fn heading(frame: &Frame, name: Words, agency: Option<(&str, &str)>) 
 pub(crate) fn page(frame: &Frame, report: &InsightReport, today: Day) -> Html {
     let id = report.agency.map(|id| id.to_string());
     let agency = id.as_deref().zip(report.agency_name.as_deref());
-    let files = Files { frame, agency: id.as_deref() };
+    let files = DownloadLinks { frame, agency: id.as_deref() };
     let main = html! {
         div.wide {
             (heading(frame, msg::TITLE, agency))
@@ -111,16 +113,16 @@ pub(crate) fn page(frame: &Frame, report: &InsightReport, today: Day) -> Html {
             }
         }
     };
-    frame.around(frame.text(msg::TITLE), &html! {}, &main)
+    frame.in_layout(frame.text(msg::TITLE), &html! {}, &main)
 }
 
 /// Builds the links that download a page's figures.
-struct Files<'a> {
+struct DownloadLinks<'a> {
     frame: &'a Frame,
     agency: Option<&'a str>,
 }
 
-impl Files<'_> {
+impl DownloadLinks<'_> {
     fn csv(&self, name: &str) -> Html {
         let address =
             self.frame.url(&format!("/insight/{name}"), self.agency.map(|id| ("agency", id)));
@@ -141,6 +143,7 @@ pub(crate) fn percent(language: Language, part: u64, whole: u64) -> String {
         Language::Swedish => "\u{a0}",
         Language::English => "",
     };
+    // This is 100 × part / whole + ½ in integers, and `None` if the whole is zero.
     let rounded =
         part.saturating_mul(200).saturating_add(whole).checked_div(whole.saturating_mul(2));
     match rounded {
@@ -165,26 +168,26 @@ fn key_figures(frame: &Frame, report: &InsightReport) -> Html {
     let language = frame.language;
     let number = |count| language.number(count);
     let datasets = report.datasets;
-    let files =
+    let distributions_noun =
         if report.distributions == 1 { msg::DISTRIBUTION_SMALL } else { msg::DISTRIBUTIONS_SMALL };
 
-    let share = |name: Words, part: u64, long: Words| {
-        let more = html! { (number(part)) " " (frame.text(long)) };
-        figure(frame.text(name), &percent(language, part, datasets), &more)
+    let percentage_figure = |name: Words, part: u64, explanation: Words| {
+        let note = html! { (number(part)) " " (frame.text(explanation)) };
+        figure(frame.text(name), &percent(language, part, datasets), &note)
     };
 
     html! {
         section aria-label=(frame.text(msg::KEY_FIGURES)) {
             dl.figures {
                 (figure(frame.text(general::DATASETS), &number(datasets), &html! {
-                    (number(report.distributions)) " " (frame.text(files))
+                    (number(report.distributions)) " " (frame.text(distributions_noun))
                 }))
                 @if report.agency.is_none() {
                     (figure(frame.text(general::AGENCIES), &number(report.agencies), &html! {}))
                 }
                 (figure(frame.text(msg::DATA_SERVICES), &number(report.data_services), &html! {}))
-                (share(msg::OPEN_LICENCE, report.open_licence, msg::OPEN_LICENCE_LONG))
-                (share(msg::MACHINE_READABLE, report.machine_readable, msg::MACHINE_READABLE_LONG))
+                (percentage_figure(msg::OPEN_LICENCE, report.open_licence, msg::OPEN_LICENCE_LONG))
+                (percentage_figure(msg::MACHINE_READABLE, report.machine_readable, msg::MACHINE_READABLE_LONG))
                 (figure(frame.text(general::HIGH_VALUE_DATASETS), &number(report.high_value.datasets), &html! {
                     (frame.text(msg::HIGH_VALUE_LONG))
                 }))

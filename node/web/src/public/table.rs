@@ -72,8 +72,11 @@ impl Contents {
 
     /// Returns the downloads of the result, if it has any rows.
     pub(crate) fn downloads<'a>(&self, sheet: &'a TableView) -> Option<Downloads<'a>> {
-        let listing =
-            self.listing.as_ref().ok().filter(|it| it.total > 0 && it.matching_rows > 0)?;
+        let listing = self
+            .listing
+            .as_ref()
+            .ok()
+            .filter(|listing| listing.total > 0 && listing.matching_rows > 0)?;
         Some(Downloads {
             sheet,
             options: &[],
@@ -115,7 +118,7 @@ pub(crate) fn page(
             @if !subtitle.is_empty() { p.quiet { (subtitle) } }
             (cited_notice(frame, sheet))
             (files)
-            (above_table(frame, view, file, sheet.question.index()))
+            (above_table(frame, view, file, sheet.table_request.index()))
             (body(frame, sheet, contents))
             (super::dataset::files::described_columns(frame, sheet.table.fields()))
             (reading::remarks(frame, outline))
@@ -126,24 +129,29 @@ pub(crate) fn page(
             (related)
         }
     };
-    contents.picture.previewed(frame, sheet).around(&format!("{file} – {title}"), &html! {}, &main)
+    contents.picture.previewed(frame, sheet).in_layout(
+        &format!("{file} – {title}"),
+        &html! {},
+        &main,
+    )
 }
 
 /// Names the file and the sheet, as far as that tells the table from others in its dataset.
 fn subtitle(view: &DatasetView, sheet: &TableView, title: &str) -> String {
-    let own_files = match sheet.table.origin() {
+    let files_in_table = match sheet.table.origin() {
         Origin::MultiFile(merged) => merged.description().files.len(),
         _ => 1,
     };
-    let has_other_files = view.files.iter().filter(|file| file.has_table()).count() > own_files;
+    let has_other_files =
+        view.files.iter().filter(|file| file.has_table()).count() > files_in_table;
     let has_other_sheets =
         sheet.table.edition().is_some_and(|shared| shared.edition.tables.len() > 1);
 
     let outline = sheet.table.outline();
-    let is_telling = |sheet_title: &&str| {
+    let is_informative = |sheet_title: &&str| {
         *sheet_title != title && (has_other_sheets || *sheet_title != outline.source())
     };
-    let parts = [has_other_files.then(|| sheet.name()), outline.title().filter(is_telling)];
+    let parts = [has_other_files.then(|| sheet.name()), outline.title().filter(is_informative)];
     parts.into_iter().flatten().collect::<Vec<_>>().join(" – ")
 }
 
@@ -153,7 +161,10 @@ fn cited_notice(frame: &Frame, sheet: &TableView) -> Html {
         Origin::MultiFile(merged) if merged.description().is_earlier() => {
             Some(merged.description().issued_at)
         }
-        _ => sheet.question.citation().and(sheet.table.cite(None)).map(|(_, it)| it.citation.at),
+        _ if sheet.table_request.citation().is_some() => {
+            sheet.table.cite(None).map(|(_, cited)| cited.citation.at)
+        }
+        _ => None,
     };
     html! { @if let Some(issued_at) = issued_at {
         p #cited role="note" {
@@ -166,7 +177,7 @@ fn cited_notice(frame: &Frame, sheet: &TableView) -> Html {
 /// Shows the result of a table, with its actions between the figures and the rows.
 pub(crate) fn body(frame: &Frame, sheet: &TableView, contents: &Contents) -> Html {
     let picture = &contents.picture;
-    let more = html! {
+    let more_forms = html! {
         (picture.form(frame, sheet))
         @if let Ok(listing) = &contents.listing { (column_chooser::form(frame, sheet, listing)) }
         (grouping::form(frame, sheet))
@@ -174,13 +185,13 @@ pub(crate) fn body(frame: &Frame, sheet: &TableView, contents: &Contents) -> Htm
         @if let Ok(request) = sheet.request() { (super::sql::edit_link(frame, sheet, &request)) }
     };
 
-    let needs_more = picture.has_failed(sheet) || contents.listing.is_err();
-    let others = html! {
+    let opens_more_forms = picture.has_failed(sheet) || contents.listing.is_err();
+    let other_actions = html! {
         (filters::form(frame, sheet, &contents.choices))
         @if let Some(downloads) = contents.downloads(sheet) { (downloads.action(frame, &picture.download_link(frame, sheet))) }
-        (actions::folded("extras", frame.text(crate::i18n::picture::MORE), needs_more, &more))
+        (actions::folded("extras", frame.text(crate::i18n::picture::MORE), opens_more_forms, &more_forms))
     };
-    let controls = html! { (picture.actions(frame, sheet, &others)) (filters::search(frame, sheet, picture.has_places)) };
+    let controls = html! { (picture.actions(frame, sheet, &other_actions)) (filters::search(frame, sheet, picture.has_places)) };
 
     html! {
         div #result {
@@ -220,18 +231,18 @@ pub(crate) fn number(frame: &Frame, count: usize) -> String {
 }
 
 /// Returns the heading of a result: the number of its rows or groups.
-fn count(frame: &Frame, sheet: &TableView, listing: &Listing) -> String {
-    let source = rows(frame, u64::try_from(listing.matching_rows).unwrap_or(u64::MAX));
+fn result_heading(frame: &Frame, sheet: &TableView, listing: &Listing) -> String {
+    let row_count = rows(frame, u64::try_from(listing.matching_rows).unwrap_or(u64::MAX));
     if listing.matching_rows == 0 {
-        let is_search = !sheet.given("_search").is_empty();
+        let is_search = !sheet.parameter("_search").is_empty();
         frame.text(if is_search { msg::NO_ROWS_FOUND } else { msg::NO_ROWS }).to_owned()
     } else if !listing.request.is_grouped() {
-        source
+        row_count
     } else if listing.request.groups.is_empty() {
-        format!("{} {source}", frame.text(groups::SUMMARY_OF))
+        format!("{} {row_count}", frame.text(groups::SUMMARY_OF))
     } else {
-        let word = frame.text(if listing.total == 1 { groups::ONE_GROUP } else { groups::GROUPS });
-        format!("{} {word} {} {source}", number(frame, listing.total), frame.text(groups::FROM))
+        let noun = frame.text(if listing.total == 1 { groups::ONE_GROUP } else { groups::GROUPS });
+        format!("{} {noun} {} {row_count}", number(frame, listing.total), frame.text(groups::FROM))
     }
 }
 
@@ -242,34 +253,32 @@ pub(crate) fn result(
     Contents { picture, totals, .. }: &Contents,
     controls: &Html,
 ) -> Html {
-    let is_only_figure = sheet.chart.view().is_some() || picture.is_cross_table();
-    let has_rows = listing.total > 0
-        && listing.matching_rows > 0
-        && (!is_only_figure || picture.figures.is_empty());
-    let is_answer = totals.is_answer();
+    let wants_only_figure = sheet.chart.view().is_some() || picture.is_cross_table();
+    let shows_only_figure = wants_only_figure && !picture.figures.is_empty();
+    let has_rows = listing.total > 0 && listing.matching_rows > 0 && !shows_only_figure;
+    let leads_with_totals = totals.is_answer();
     // A reader who has filtered a ledger wants its rows before a chart, unless they have chosen one.
-    let has_rows_first = is_answer
-        && sheet.chart.view().is_none()
-        && sheet.chart.wish() == Wish::default()
-        && !picture.has_places;
+    let has_chosen_figure = sheet.chart.view().is_some() || sheet.chart.wish() != Wish::default();
+    let has_rows_first = leads_with_totals && !has_chosen_figure && !picture.has_places;
 
     let warnings = [listing.all_warnings(), totals.warnings.clone()].concat();
     let (masking, notes): (Vec<_>, Vec<_>) =
         listing.notes.iter().cloned().partition(reading::is_about_masking);
     let figures = html! { (picture.switch(frame, sheet)) (picture.show(frame, sheet)) };
     html! {
-        @if is_answer { (totals.answer(frame, sheet, listing.matching_rows)) }
+        @if leads_with_totals { (totals.answer(frame, sheet, listing.matching_rows)) }
         (reading::warnings(frame, &warnings))
         (filters::remedies(frame, sheet, &[&*listing.warnings, &*totals.warnings].concat()))
         (left_out(frame, listing.left_out))
         @if !has_rows_first { (figures) }
         (controls)
-        h2.count.hidden[is_answer] aria-live="polite" { (count(frame, sheet, listing)) }
+        h2.count.hidden[leads_with_totals] aria-live="polite" { (result_heading(frame, sheet, listing)) }
         (grouping::back_to_rows(frame, sheet))
         @if has_rows {
             (cells::table(frame, sheet, listing, &row_options(frame, sheet, listing)))
-            @if !is_answer { (totals.show(frame, sheet, listing.matching_rows)) }
-            (paging(frame, sheet, listing.after..listing.after + listing.rows.len(), listing.total, listing.step))
+            @if !leads_with_totals { (totals.show(frame, sheet, listing.matching_rows)) }
+            @let on_page = listing.after..listing.after + listing.rows.len();
+            (paging(frame, sheet, on_page, listing.total, listing.step))
         }
         @if has_rows_first { (figures) }
         (reading::masking(frame, &masking))
@@ -281,7 +290,7 @@ pub(crate) fn result(
 fn row_options(frame: &Frame, sheet: &TableView, listing: &Listing) -> Html {
     html! {
         @if listing.total > 1 && !listing.request.is_grouped() { (newest_first(frame, sheet, listing)) }
-        (column_chooser::shown(frame, sheet, listing))
+        (column_chooser::shown_count_note(frame, sheet, listing))
     }
 }
 
@@ -327,7 +336,7 @@ pub(crate) fn paging(
         } else {
             Vec::new()
         };
-        format!("{}#rows", sheet.link(frame, |_, _| true, added))
+        format!("{}#rows", sheet.link_with(frame, added))
     })
 }
 
@@ -372,7 +381,7 @@ fn newest_first(frame: &Frame, sheet: &TableView, listing: &Listing) -> Html {
 }
 
 /// Returns a value, or as much of it as fits a cell.
-pub(crate) fn cut(value: &str) -> String {
+pub(crate) fn truncate(value: &str) -> String {
     shorten(value, CELL_CHARS_MAX)
 }
 

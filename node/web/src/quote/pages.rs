@@ -49,22 +49,22 @@ fn with_title(link: &str, title: &str) -> String {
 /// Returns the page that other sites show in a frame. A `title` replaces the dataset's.
 pub(super) fn embed(quoted: &Quoted, title: &str) -> Result<Html, ApiError> {
     let Quoted { frame, sheet, source, picture } = quoted;
-    let own = with_title(&quoted.link("embed", map::PARAMETER), title);
-    let mut links = picture.links(frame, sheet).at(own);
+    let embed_url = with_title(&quoted.link("embed", map::PARAMETER), title);
+    let mut links = picture.links(frame, sheet).at(embed_url);
     links.window = Some("_blank");
     let main = html! {
         (crate::components::layout::rehearsal_notice(frame.site(), frame.language))
         @if let Some(snapshots) = quoted.period_choice() {
             (snapshots.form(frame, sheet, &format!("{}/embed", sheet.quote_path().unwrap_or_default())))
         }
-        (quoted.shown(Some(&links))?)
+        (quoted.figure_with_warnings(Some(&links))?)
         p.credit {
             @if !title.is_empty() { (source.heading) ". " }
             (source.credit) " "
-            @if let Some(whole) = &sheet.table.notices().part_of {
-                a href=(other_table(frame, sheet, &whole.address)) target="_blank" { (frame.text(WHOLE_TABLE)) } " · "
+            @if let Some(whole_table) = &sheet.table.notices().part_of {
+                a href=(other_table(frame, sheet, &whole_table.address)) target="_blank" { (frame.text(WHOLE_TABLE)) } " · "
             }
-            a href=(quoted.page()) target="_blank" { (frame.text(msg::EXPLORE)) } " · "
+            a href=(quoted.table_page_url()) target="_blank" { (frame.text(msg::EXPLORE)) } " · "
             a href={ (quoted.link("quote", "")) "#report" } target="_blank" { (frame.text(msg::REPORT)) }
         }
     };
@@ -72,34 +72,39 @@ pub(super) fn embed(quoted: &Quoted, title: &str) -> Result<Html, ApiError> {
 }
 
 /// Returns the page that takes the place of an embed without a figure.
-pub(super) fn missing(request: &PageRequest, error: &ApiError, has_table: bool) -> Html {
+pub(super) fn embed_without_figure(
+    request: &PageRequest,
+    error: &ApiError,
+    has_table: bool,
+) -> Html {
     let language = request.language;
-    let is_fixed = request.table_request().is_ok_and(|question| question.is_fixed());
+    let is_fixed = request.table_request().is_ok_and(|table_request| table_request.is_fixed());
     let message = match error.kind {
         _ if error.status().is_server_error() => msg::UNAVAILABLE,
         Kind::Gone | Kind::NotFound if is_fixed && !has_table => msg::GONE,
         _ => msg::NOT_SHOWN,
     };
 
-    let page = request.here.split("/embed").next().unwrap_or("/");
-    let cause = error.cause.as_deref().filter(|cause| cause.is_ended_state());
-    let latest = cause.and_then(|_| latest_version(&format!("{page}/table"), &request.query));
+    let table_path = request.here.split("/embed").next().unwrap_or("/");
+    let ended_cause = error.cause.as_deref().filter(|ended_cause| ended_cause.is_ended_state());
+    let latest =
+        ended_cause.and_then(|_| latest_version(&format!("{table_path}/table"), &request.query));
     let main = html! {
-        @if let Some(Cause::CitationEnded(end)) = cause { p { (end.explanation().text(language)) } }
+        @if let Some(Cause::CitationEnded(end)) = ended_cause { p { (end.explanation().text(language)) } }
         @if let Some(latest) = latest {
             p { a href=(latest) target="_blank" { (msg::SEE_LATEST.text(language)) } }
         } @else {
-            p { a href=(page) target="_blank" { (msg::EXPLORE.text(language)) } }
+            p { a href=(table_path) target="_blank" { (msg::EXPLORE.text(language)) } }
         }
     };
     document(language, message.text(language), &main)
 }
 
-pub(super) fn quote(quoted: &Quoted, own_title: &str) -> Result<Html, ApiError> {
+pub(super) fn quote(quoted: &Quoted, custom_title: &str) -> Result<Html, ApiError> {
     let Quoted { frame, sheet, source, picture } = quoted;
     let title = format!("{} {}", frame.text(msg::QUOTE), frame.text(msg::OR_EMBED));
-    let cited = |form| picture.cited_link(frame, sheet, form);
-    let hint = match cited("table") {
+    let cited_link = |form| picture.cited_link(frame, sheet, form);
+    let hint = match cited_link("table") {
         Some(_) => msg::FIXED_HINT,
         None if sheet.combined().is_some() => msg::COMBINED_HINT,
         None => msg::NOT_CITABLE,
@@ -107,20 +112,16 @@ pub(super) fn quote(quoted: &Quoted, own_title: &str) -> Result<Html, ApiError> 
 
     // A dataset's rows can be cited without a chart.
     let has_figure = !picture.figures.is_empty() || sheet.combined().is_some();
-    let mut forms = vec![("chart.png", msg::PNG), ("chart.svg", msg::SVG), ("chart.csv", msg::CSV)];
-    forms.retain(|(form, _)| *form == "chart.csv" || !picture.is_cross_table());
     let main = html! {
         div.wide.narrow.sheet.quote {
-            p.by { a href=(quoted.page()) { (source.heading) } }
+            p.by { a href=(quoted.table_page_url()) { (source.heading) } }
             h1 { (title) }
             @if has_figure {
-                (quoted.title_form(own_title))
-                (quoted.code("latest", msg::LATEST, &quoted.link("embed", EDITION), own_title)?)
-                @if let Some(fixed) = cited("embed") { (quoted.code("fixed", msg::FIXED, &fixed, own_title)?) }
-                div.toolbar { @for (form, name) in forms {
-                    a href=(cited(form).unwrap_or_else(|| quoted.link(form, ""))) download rel="nofollow" { (frame.text(name)) }
-                } }
-                section.preview { h2 { (source.heading) } (quoted.shown(None)?) p.credit { (source.credit) } }
+                (quoted.title_form(custom_title))
+                (quoted.embed_code_field("latest", msg::LATEST, &quoted.link("embed", EDITION), custom_title)?)
+                @if let Some(fixed) = cited_link("embed") { (quoted.embed_code_field("fixed", msg::FIXED, &fixed, custom_title)?) }
+                (quoted.download_links())
+                section.preview { h2 { (source.heading) } (quoted.figure_with_warnings(None)?) p.credit { (source.credit) } }
             } @else {
                 @for warning in &source.warnings { p.warning.rests role="note" { (warning) } }
             }
@@ -129,11 +130,11 @@ pub(super) fn quote(quoted: &Quoted, own_title: &str) -> Result<Html, ApiError> 
             p.quiet.rests { (frame.text(hint)) }
             (quoted.copy_button(&source.citation, COPY_CITATION))
             p { a href=(frame.path(&format!("/feeds/editions/{}.atom", source.id))) { (frame.text(msg::FEED)) } }
-            (quoted.report())
+            (quoted.report_form())
         }
     };
     let head = html! { meta name="robots" content="noindex"; };
-    Ok(picture.previewed(frame, sheet).around(
+    Ok(picture.previewed(frame, sheet).in_layout(
         &format!("{title} – {}", source.heading),
         &head,
         &main,
@@ -145,17 +146,36 @@ impl Quoted {
         self.picture.link(&self.frame, &self.sheet, form, without).unwrap_or_default()
     }
 
+    fn download_links(&self) -> Html {
+        let Self { frame, sheet, picture, .. } = self;
+        let mut files =
+            vec![("chart.png", msg::PNG), ("chart.svg", msg::SVG), ("chart.csv", msg::CSV)];
+        if picture.is_cross_table() {
+            files.retain(|(file, _)| *file == "chart.csv");
+        }
+        html! {
+            div.toolbar {
+                @for (file, label) in files {
+                    @let cited_link = picture.cited_link(frame, sheet, file);
+                    a href=(cited_link.unwrap_or_else(|| self.link(file, ""))) download rel="nofollow" {
+                        (frame.text(label))
+                    }
+                }
+            }
+        }
+    }
+
     /// Returns the periods to choose from, unless the figure is a line over all of them.
     fn period_choice(&self) -> Option<&Snapshots> {
         let is_line = matches!(self.picture.figures.first(), Some(Figure::Lines(_)));
         if is_line { None } else { self.sheet.snapshots.as_ref() }
     }
 
-    fn page(&self) -> String {
-        self.sheet.link(&self.frame, |_, _| true, None)
+    fn table_page_url(&self) -> String {
+        self.sheet.link_with(&self.frame, None)
     }
 
-    fn shown(&self, links: Option<&Links>) -> Result<Html, ApiError> {
+    fn figure_with_warnings(&self, links: Option<&Links>) -> Result<Html, ApiError> {
         Ok(html! {
             @for warning in &self.source.warnings { p.warning.rests role="note" { (warning) } }
             (self.figure()?.show(&self.frame, links))
@@ -183,33 +203,41 @@ impl Quoted {
     }
 
     /// Returns a height in pixels at which the embed fits a phone, for a page that allows no script.
-    fn height(&self) -> Result<usize, ApiError> {
-        let figure = match self.figure()? {
+    fn embed_height(&self) -> Result<usize, ApiError> {
+        // The numbers are estimates of each part's height on a phone, where 40 characters fill a
+        // line.
+        let figure_pixels = match self.figure()? {
             Figure::Lines(_) => 680,
             Figure::Bars(ranking) => {
                 let bars = ranking.largest(self.frame.language).bars;
-                let lines =
+                let text_lines =
                     |bar: &Bar| (bar.label.chars().count() + bar.note.chars().count()).div_ceil(40);
-                340 + bars.iter().map(|bar| 32 + 20 * lines(bar)).sum::<usize>()
+                340 + bars.iter().map(|bar| 32 + 20 * text_lines(bar)).sum::<usize>()
             }
             Figure::Map(_) => 900,
             Figure::Cross(table) => 320 + 44 * table.height_in_rows(),
         };
-        let warnings = 70 * self.source.warnings.len().min(4);
-        let period_choice = if self.period_choice().is_some() { 120 } else { 0 };
-        Ok(figure + warnings + period_choice)
+        let warning_pixels = 70 * self.source.warnings.len().min(4);
+        let period_choice_pixels = if self.period_choice().is_some() { 120 } else { 0 };
+        Ok(figure_pixels + warning_pixels + period_choice_pixels)
     }
 
-    fn code(&self, id: &str, label: Words, link: &str, own_title: &str) -> Result<Html, ApiError> {
+    fn embed_code_field(
+        &self,
+        id: &str,
+        label: Words,
+        link: &str,
+        custom_title: &str,
+    ) -> Result<Html, ApiError> {
         let frame = &self.frame;
-        let title = match own_title {
+        let title = match custom_title {
             "" => format!("{}: {}", self.source.heading, self.figure()?.texts(frame).0),
-            own => own.to_owned(),
+            custom => custom.to_owned(),
         };
-        let link = frame.absolute(&with_title(link, own_title));
+        let link = frame.absolute(&with_title(link, custom_title));
 
         let code = html! {
-            iframe src=[link] title=(title) width="100%" height=(self.height()?) style="border:0" loading="lazy" {}
+            iframe src=[link] title=(title) width="100%" height=(self.embed_height()?) style="border:0" loading="lazy" {}
             script src=[frame.absolute("/embed.js")] async {}
         };
         let code = code.into_string();
@@ -224,14 +252,14 @@ impl Quoted {
     }
 
     /// Shows the form that opens a submission about the data.
-    fn report(&self) -> Html {
+    fn report_form(&self) -> Html {
         let Self { frame, source, .. } = self;
         let title = format!("{} {}", frame.text(msg::ERROR_IN), source.heading);
         html! {
             div.change #report { form method="get" action="/ask" {
                 input type="hidden" name="lang" value=(frame.language.tag());
                 input type="hidden" name="title" value=(title);
-                input type="hidden" name="text" value=[frame.absolute(&self.page())];
+                input type="hidden" name="text" value=[frame.absolute(&self.table_page_url())];
                 @if self.sheet.combined().is_none() {
                     input type="hidden" name="about" value=(source.id);
                 } @else { div {

@@ -42,8 +42,7 @@ fn render(svg: &str) -> Option<Bytes> {
 
     // This runs in the node's own process, so text from files is kept away from the complex parts of
     // text shaping: Latin, Greek, Cyrillic and symbols remain.
-    let is_simple = |c: char| matches!(c, '\0'..='\u{2ff}' | '\u{370}'..='\u{482}' | '\u{1e00}'..='\u{200a}' | '\u{2010}'..='\u{2027}' | '\u{202f}'..='\u{205e}' | '\u{2070}'..='\u{20bf}' | '\u{2100}'..='\u{27bf}');
-    let svg = svg.replace(|c| !is_simple(c), "\u{fffd}");
+    let svg = svg.replace(|c| !is_simple_to_shape(c), "\u{fffd}");
 
     let tree = Tree::from_str(
         &svg,
@@ -58,6 +57,19 @@ fn render(svg: &str) -> Option<Bytes> {
     pixels.data_mut().fill(u8::MAX);
     resvg::render(&tree, Transform::from_scale(SCALE, SCALE), &mut pixels.as_mut());
     pixels.encode_png().ok().map(Bytes::from)
+}
+
+fn is_simple_to_shape(character: char) -> bool {
+    matches!(
+        character,
+        '\0'..='\u{2ff}'
+            | '\u{370}'..='\u{482}'
+            | '\u{1e00}'..='\u{200a}'
+            | '\u{2010}'..='\u{2027}'
+            | '\u{202f}'..='\u{205e}'
+            | '\u{2070}'..='\u{20bf}'
+            | '\u{2100}'..='\u{27bf}'
+    )
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! The source, licence, date and warnings of a quoted figure.
 
-use dela_core::combined::MergedFiles;
+use dela_core::combined::{CombinedTable, MergedFiles};
 use dela_core::publish::storage::edition_files::SharedEdition;
 use dela_protocol::api::DatasetView;
 use dela_protocol::time::Timestamp;
@@ -25,7 +25,7 @@ use crate::page::page_not_found;
 use crate::public::dataset::{extract, licences};
 use crate::public::specification::{gaps, names};
 use crate::public::table::sheet::TableView;
-use crate::public::table::{cut, files};
+use crate::public::table::{files, truncate};
 
 #[derive(Default)]
 pub(super) struct Source {
@@ -61,36 +61,31 @@ impl Source {
         let origins = rows.editions.into_iter().map(|edition| edition.origin);
         source.datasets = origins.map(|origin| (origin.publisher, origin.dataset)).collect();
         // A figure that is filtered to one publisher credits only that publisher.
-        if source.datasets.contains_key(sheet.given(PUBLISHER)) {
-            source.datasets.retain(|name, _| name == sheet.given(PUBLISHER));
+        if source.datasets.contains_key(sheet.parameter(PUBLISHER)) {
+            source.datasets.retain(|name, _| name == sheet.parameter(PUBLISHER));
         }
 
         let publishers = names(frame, &source.datasets.keys().map(String::as_str).collect());
-        let page = sheet.quote_path().and_then(|path| frame.absolute(path)).unwrap_or_default();
-        let link = cited.unwrap_or_else(|| sheet.link(frame, |_, _| true, None));
+        let page_url = sheet.quote_path().and_then(|path| frame.absolute(path)).unwrap_or_default();
+        let link = cited.unwrap_or_else(|| sheet.link_with(frame, None));
         source.link = frame.absolute(&link).unwrap_or(link);
 
         let mut warnings = Vec::new();
-        let (dated, terms): (_, Vec<_>) = match sheet.table.origin() {
+        let (after_publishers, licences): (_, Vec<_>) = match sheet.table.origin() {
             Origin::Edition(shared, index) => {
-                source.add_edition(app, frame, (shared, *index, outline), &publishers)?
+                source.describe_edition(app, frame, (shared, *index, outline), &publishers)?
             }
-            Origin::MultiFile(merged) => source.add_files(app, frame, merged, &publishers)?,
+            Origin::MultiFile(merged) => {
+                source.describe_merged_files(app, frame, merged, &publishers)?
+            }
             Origin::Combined(combined) => {
-                let dated = format!(
-                    ". {} {}",
-                    frame.text(msg::AS_OF),
-                    Day::of(combined.as_of.unwrap_or_else(now)).long(language)
+                let as_of = source.describe_combined(frame, combined, &publishers, &page_url);
+                let all_warnings = combined.warnings.iter();
+                warnings.extend(
+                    all_warnings.filter(|warning| warning.is(WarningCode::NoLicence)).cloned(),
                 );
-                source.id = combined.specification.id.to_string();
-                source.heading = cut(&combined.specification.title);
-                source.citation = format!("{publishers}. {}{dated}. {page}", source.heading);
-                source.warnings = gaps(frame, combined);
-                let stated = combined.warnings.iter();
-                warnings
-                    .extend(stated.filter(|warning| warning.is(WarningCode::NoLicence)).cloned());
                 let licences = rows.licences.iter().map(|licence| licence_label(licence, language));
-                (dated, licences.collect())
+                (as_of, licences.collect())
             }
             Origin::Sql(_) => return Err(page_not_found()),
         };
@@ -105,17 +100,17 @@ impl Source {
             ));
         }
 
-        let terms = if terms.is_empty() {
+        let licences = if licences.is_empty() {
             frame.text(general::NO_LICENCE).to_owned()
         } else {
-            cut(&terms.join(", "))
+            truncate(&licences.join(", "))
         };
         source.credit = format!(
-            "{} {publishers}{dated}. {}: {terms}.",
+            "{} {publishers}{after_publishers}. {}: {licences}.",
             frame.text(msg::SOURCE),
             frame.text(general::LICENCE)
         );
-        source.identity.push(page);
+        source.identity.push(page_url);
 
         let mut seen = BTreeSet::new();
         source.warnings.extend(
@@ -128,8 +123,25 @@ impl Source {
         Ok(source)
     }
 
+    /// Describes a combined table. Returns the text after its publishers.
+    fn describe_combined(
+        &mut self,
+        frame: &Frame,
+        combined: &CombinedTable,
+        publishers: &str,
+        page_url: &str,
+    ) -> String {
+        let day = Day::of(combined.as_of.unwrap_or_else(now));
+        let as_of = format!(". {} {}", frame.text(msg::AS_OF), day.long(frame.language));
+        self.id = combined.specification.id.to_string();
+        self.heading = truncate(&combined.specification.title);
+        self.citation = format!("{publishers}. {}{as_of}. {page_url}", self.heading);
+        self.warnings = gaps(frame, combined);
+        as_of
+    }
+
     /// Describes a table of an edition. Returns the text after its publisher, and its licences.
-    fn add_edition(
+    fn describe_edition(
         &mut self,
         app: &App,
         frame: &Frame,
@@ -146,26 +158,33 @@ impl Source {
             .ok_or_else(page_not_found)?;
 
         let (dataset_title, _) = frame.title(&view.summary.title);
-        let mut title = cut(dataset_title);
+        let mut title = truncate(dataset_title);
         // The dataset's title would present one month as the whole year.
         if app.index.file_groups(&view)?.is_one_of_several(&file.name) {
             title = format!("{title} ({})", file.name);
         }
-        let table = outline.title().filter(|table_title| {
-            *table_title != title && (edition.tables.len() > 1 || *table_title != outline.source())
-        });
-        self.heading = table
-            .map_or_else(|| title.clone(), |table_title| format!("{title}: {}", cut(table_title)));
+        let is_informative = |table_title: &str| {
+            table_title != title && (edition.tables.len() > 1 || table_title != outline.source())
+        };
+        self.heading = match outline.title() {
+            Some(table_title) if is_informative(table_title) => {
+                format!("{title}: {}", truncate(table_title))
+            }
+            _ => title.clone(),
+        };
 
         self.id = view.summary.id.to_string();
         self.citation = citation_text(&view, &file.name, edition.issued_at, &self.link, language);
-        let parts = edition.tables.get(index).and_then(|listed| extract(frame, listed));
-        self.warnings.extend(parts.map(|part| format!("{}: {part}.", frame.text(links::PART))));
-        Ok(credit(frame, &view, publishers, edition.issued_at))
+        if let Some(table) = edition.tables.get(index)
+            && let Some(part) = extract(frame, table)
+        {
+            self.warnings.push(format!("{}: {part}.", frame.text(links::PART)));
+        }
+        Ok(edition_credit(frame, &view, publishers, edition.issued_at))
     }
 
-    /// Like [`Self::add_edition`], for a multi-file table.
-    fn add_files(
+    /// Like [`Self::describe_edition`], for a multi-file table.
+    fn describe_merged_files(
         &mut self,
         app: &App,
         frame: &Frame,
@@ -175,19 +194,19 @@ impl Source {
         let table = merged.description();
         let view = app.index.dataset(&DatasetName::Id(table.named.dataset))?;
         self.id = view.summary.id.to_string();
-        self.heading = cut(frame.title(&view.summary.title).0);
+        self.heading = truncate(frame.title(&view.summary.title).0);
         if table.is_stated() && app.index.file_groups(&view)?.tables().count() > 1 {
-            self.heading = format!("{}: {}", self.heading, cut(&table.name));
+            self.heading = format!("{}: {}", self.heading, truncate(&table.name));
         }
         self.citation =
             citation_text(&view, &table.name, table.issued_at, &self.link, frame.language);
         self.identity.push(files::count(frame, table));
-        Ok(credit(frame, &view, publishers, table.issued_at))
+        Ok(edition_credit(frame, &view, publishers, table.issued_at))
     }
 }
 
 /// Returns the text after the publisher of a dataset's table, and its licences.
-fn credit(
+fn edition_credit(
     frame: &Frame,
     view: &DatasetView,
     publishers: &str,
@@ -198,14 +217,10 @@ fn credit(
     let signer = if *agency == publishers {
         String::new()
     } else {
-        format!(", {} {}", frame.via(&view.summary.agency, &view.summary.id), cut(agency))
+        format!(", {} {}", frame.via(&view.summary.agency, &view.summary.id), truncate(agency))
     };
-    (
-        format!(
-            "{signer}. {} {}",
-            frame.text(msg::EDITION),
-            Day::of(issued_at).long(frame.language)
-        ),
-        licences(frame.language, &view.resource).into_iter().map(|it| it.label).collect(),
-    )
+    let day = Day::of(issued_at).long(frame.language);
+    let after_publishers = format!("{signer}. {} {day}", frame.text(msg::EDITION));
+    let licences = licences(frame.language, &view.resource);
+    (after_publishers, licences.into_iter().map(|licence| licence.label).collect())
 }

@@ -6,8 +6,8 @@ use dela_http::url;
 use dela_protocol::edition::DataFile;
 use maud::{Html, html};
 
-use super::label_of;
-use crate::admin::field::{Fields, Line};
+use super::distribution_field_label;
+use crate::admin::field::{Fields, Input};
 use crate::i18n::admin::form as msg;
 use crate::i18n::general;
 use crate::i18n::language::Localised as _;
@@ -41,15 +41,20 @@ const FORMATS: [&str; 24] = [
 ];
 
 /// Shows the distributions, after the names of the `files` that the dataset shares itself.
-pub(super) fn show(fields: &Fields<'_>, draft: &Draft, files: &[DataFile], linked: &str) -> Html {
+pub(super) fn show(
+    fields: &Fields<'_>,
+    draft: &Draft,
+    files: &[DataFile],
+    open_field: &str,
+) -> Html {
     html! {
         @if !files.is_empty() {
             p { (fields.text(msg::SHARED_HERE)) }
             ul { @for file in files { li { (file.name) } } }
             p.hint { (fields.text(msg::SHARED_HERE_HINT)) }
         }
-        @for (number, one) in draft.distributions.iter().enumerate() {
-            (distribution(fields, number, one, linked == "where"))
+        @for (number, entry) in draft.distributions.iter().enumerate() {
+            (distribution_fieldset(fields, number, entry, open_field == "where"))
         }
         @if draft.distributions.len() < DISTRIBUTIONS_MAX {
             p {
@@ -74,30 +79,30 @@ pub(super) fn distribution_texts(one: &DraftDistribution, language: Language) ->
     }
 }
 
-fn distribution(
+fn distribution_fieldset(
     fields: &Fields<'_>,
     number: usize,
     entry: &DraftDistribution,
     is_linked: bool,
 ) -> Html {
-    let name = |part: &str| format!("d{number}.{part}");
+    let field_name = |part: &str| format!("d{number}.{part}");
     let not_stated = [("", fields.text(msg::NOT_STATED))];
     let formats: Vec<_> = not_stated.iter().copied().chain(FORMATS.map(|key| (key, key))).collect();
     let heading = format!("{} {}", fields.text(msg::DISTRIBUTION), number + 1);
-    let title = format!("title_{}", fields.language.tag());
-    let [text, _] = distribution_texts(entry, fields.language);
+    let title_field = format!("title_{}", fields.language.tag());
+    let [title, _] = distribution_texts(entry, fields.language);
 
     html! {
         fieldset.part id=(format!("d{number}")) tabindex="-1" {
             legend { (heading) }
-            input type="hidden" name=(name("node")) value=(entry.node);
-            (fields.line(Line::new(&name("access_url"), msg::ACCESS_URL, &entry.access_url)
-                .hint(msg::ACCESS_URL_HINT).kind("url")))
-            (fields.line(Line::new(&name("download_url"), msg::DOWNLOAD_URL, &entry.download_url)
-                .hint(msg::DOWNLOAD_URL_HINT).kind("url")))
-            (fields.select(Line::new(&name("format"), general::FORMAT, &entry.format), &formats))
-            (fields.line(Line::new(&name(&title), label_of(&title, true), text)))
-            (more_of_distribution(fields, &name, entry, is_linked))
+            input type="hidden" name=(field_name("node")) value=(entry.node);
+            (fields.input(Input::new(&field_name("access_url"), msg::ACCESS_URL, &entry.access_url)
+                    .hint(msg::ACCESS_URL_HINT).kind("url")))
+            (fields.input(Input::new(&field_name("download_url"), msg::DOWNLOAD_URL, &entry.download_url)
+                    .hint(msg::DOWNLOAD_URL_HINT).kind("url")))
+            (fields.select(Input::new(&field_name("format"), general::FORMAT, &entry.format), &formats))
+            (fields.input(Input::new(&field_name(&title_field), distribution_field_label(&title_field), title)))
+            (optional_distribution_fields(fields, &field_name, entry, is_linked))
             p {
                 button.plain formaction=(saving_path(fields)) name="do" value=(format!("remove-{number}")) {
                     (fields.text(msg::REMOVE_DISTRIBUTION)) span.hidden { " " (heading) }
@@ -108,7 +113,7 @@ fn distribution(
 }
 
 /// Shows the fields that few distributions need, folded unless one has a value or a fault.
-fn more_of_distribution(
+fn optional_distribution_fields(
     fields: &Fields<'_>,
     name: &impl Fn(&str) -> String,
     distribution: &DraftDistribution,
@@ -133,7 +138,7 @@ fn more_of_distribution(
     let other_language = fields.language.other();
     let [_, description] = distribution_texts(distribution, own_language);
     let [other_title, other_description] = distribution_texts(distribution, other_language);
-    let parts = [
+    let optional_fields = [
         (format!("description_{}", own_language.tag()), description),
         (format!("title_{}", other_language.tag()), other_title),
         (format!("description_{}", other_language.tag()), other_description),
@@ -141,7 +146,7 @@ fn more_of_distribution(
         ("licence_other".to_owned(), &distribution.licence_other),
         ("availability".to_owned(), &distribution.availability),
     ];
-    let is_open = parts.iter().any(|(part, text)| {
+    let is_open = optional_fields.iter().any(|(part, text)| {
         let name = name(part);
         !text.is_empty() || fields.fault(&name).is_some() || fields.kept(&name).is_some()
     });
@@ -149,15 +154,15 @@ fn more_of_distribution(
     html! {
         details open[is_open || is_linked] {
             summary { (fields.text(msg::D_MORE)) }
-            @for (part, text) in &parts {
+            @for (part, text) in &optional_fields {
                 @let name = name(part);
-                @let line = Line::new(&name, label_of(part, true), text);
+                @let line = Input::new(&name, distribution_field_label(part), text);
                 @match part.as_str() {
                     "licence" => (fields.select(line, &licences)),
-                    "licence_other" => (fields.line(line.kind("url"))),
+                    "licence_other" => (fields.input(line.kind("url"))),
                     "availability" => (fields.select(line, &availabilities)),
-                    title if title.starts_with("title") => (fields.line(line)),
-                    _ => (fields.area(line, 3)),
+                    title if title.starts_with("title") => (fields.input(line)),
+                    _ => (fields.textarea(line, 3)),
                 }
             }
         }

@@ -7,7 +7,7 @@ use dela_catalogue::vocabulary;
 use dela_protocol::dcat::term;
 use maud::{Html, html};
 
-use crate::admin::field::{Fields, Line, values};
+use crate::admin::field::{Fields, Input, values};
 use crate::admin::findings::technical;
 use crate::i18n::admin::form as msg;
 use crate::i18n::general;
@@ -28,11 +28,11 @@ pub(super) fn about(fields: &Fields<'_>, draft: &Draft) -> Html {
     let themes = vocabulary::THEMES.iter().filter(|theme| is_offered(theme.code));
     let themes: Vec<_> = themes.copied().collect();
 
-    let own = fields.language;
-    let other = fields.language.other();
+    let page_language = fields.language;
+    let other_language = fields.language.other();
     let keywords = |language| match language {
-        Language::Swedish => Line::new("keywords_sv", msg::KEYWORDS_SV, &draft.keywords_sv),
-        Language::English => Line::new("keywords_en", msg::KEYWORDS_EN, &draft.keywords_en),
+        Language::Swedish => Input::new("keywords_sv", msg::KEYWORDS_SV, &draft.keywords_sv),
+        Language::English => Input::new("keywords_en", msg::KEYWORDS_EN, &draft.keywords_en),
     };
 
     html! {
@@ -41,8 +41,8 @@ pub(super) fn about(fields: &Fields<'_>, draft: &Draft) -> Html {
             (fields.beside("themes", Some(msg::THEMES_HINT)))
             (fields.boxes("themes", &themes, &draft.themes))
         }
-        (fields.area(keywords(own).hint(msg::KEYWORDS_HINT), 2))
-        (fields.area(keywords(other), 2))
+        (fields.textarea(keywords(page_language).hint(msg::KEYWORDS_HINT), 2))
+        (fields.textarea(keywords(other_language), 2))
     }
 }
 
@@ -53,7 +53,7 @@ pub(super) fn access(fields: &Fields<'_>, draft: &Draft, has_files: bool) -> Htm
         return fields.radios("access_rights", msg::ACCESS, hint, chosen, &ACCESS_RIGHTS);
     }
     let listed = ACCESS_RIGHTS.map(|(code, label, _)| (code, fields.text(label)));
-    fields.select(Line::new("access_rights", msg::ACCESS, chosen), &listed)
+    fields.select(Input::new("access_rights", msg::ACCESS, chosen), &listed)
 }
 
 pub(super) fn time_and_place(fields: &Fields<'_>, draft: &Draft) -> Html {
@@ -66,10 +66,10 @@ pub(super) fn time_and_place(fields: &Fields<'_>, draft: &Draft) -> Html {
         fields.kept("period_start").filter(|kept| kept.property == term::DCTERMS_TEMPORAL);
 
     html! {
-        (fields.select(Line::new("frequency", msg::FREQUENCY, &draft.frequency), &frequencies))
+        (fields.select(Input::new("frequency", msg::FREQUENCY, &draft.frequency), &frequencies))
         div.pair {
-            (fields.line(Line::new("issued", msg::ISSUED, &draft.issued).hint(msg::DATE_HINT)))
-            (fields.line(Line::new("modified", msg::MODIFIED, &draft.modified).hint(msg::DATE_HINT)))
+            (fields.input(Input::new("issued", msg::ISSUED, &draft.issued).hint(msg::DATE_HINT)))
+            (fields.input(Input::new("modified", msg::MODIFIED, &draft.modified).hint(msg::DATE_HINT)))
         }
         fieldset.field {
             legend { (fields.text(msg::PERIOD)) }
@@ -77,17 +77,17 @@ pub(super) fn time_and_place(fields: &Fields<'_>, draft: &Draft) -> Html {
                 (fields.unchanged("period_start", msg::PERIODS, kept))
             } @else {
                 div.pair {
-                    (fields.line(Line::new("period_start", msg::PERIOD_START, &draft.period_start)
-                        .hint(msg::DATE_HINT)))
-                    (fields.line(Line::new("period_end", msg::PERIOD_END, &draft.period_end)
-                        .hint(msg::PERIOD_END_HINT)))
+                    (fields.input(Input::new("period_start", msg::PERIOD_START, &draft.period_start)
+                            .hint(msg::DATE_HINT)))
+                    (fields.input(Input::new("period_end", msg::PERIOD_END, &draft.period_end)
+                            .hint(msg::PERIOD_END_HINT)))
                 }
             }
         }
         fieldset.field {
             legend { (fields.text(msg::PLACES)) }
-            (fields.line(Line::new("place_other", msg::PLACE_OTHER, &draft.place_other)
-                .hint(msg::PLACE_OTHER_HINT)))
+            (fields.input(Input::new("place_other", msg::PLACE_OTHER, &draft.place_other)
+                    .hint(msg::PLACE_OTHER_HINT)))
             (fields.beside("places", None))
             details open[!draft.places.is_empty() || fields.fault("places").is_some()] {
                 summary { (fields.text(msg::PLACES_SUMMARY)) }
@@ -105,12 +105,12 @@ pub(super) fn contact(fields: &Fields<'_>, draft: &Draft) -> Html {
             (fields.unchanged("contact_name", msg::CONTACTS, kept))
         } @else {
             p.hint { (fields.text(msg::CONTACT_HINT)) }
-            (fields.line(Line::new("contact_email", msg::CONTACT_EMAIL, &draft.contact_email)
-                .kind("email").autocomplete("email")))
-            (fields.line(Line::new("contact_name", msg::CONTACT_NAME, &draft.contact_name)
-                .hint(msg::CONTACT_NAME_HINT).autocomplete("organization")))
-            (fields.line(Line::new("contact_telephone", msg::CONTACT_TELEPHONE, &draft.contact_telephone)
-                .kind("tel").autocomplete("tel")))
+            (fields.input(Input::new("contact_email", msg::CONTACT_EMAIL, &draft.contact_email)
+                    .kind("email").autocomplete("email")))
+            (fields.input(Input::new("contact_name", msg::CONTACT_NAME, &draft.contact_name)
+                    .hint(msg::CONTACT_NAME_HINT).autocomplete("organization")))
+            (fields.input(Input::new("contact_telephone", msg::CONTACT_TELEPHONE, &draft.contact_telephone)
+                    .kind("tel").autocomplete("tel")))
         }
     }
 }
@@ -123,32 +123,26 @@ pub(super) fn publisher(fields: &Fields<'_>, draft: &Draft, is_new: bool, is_fix
     }
 
     let tag = fields.language.tag();
-    let none = [("", fields.text(msg::NOT_STATED))];
-    let all = vocabulary::PUBLISHER_TYPES.iter().map(|kind| (kind.code, kind.label(tag)));
-    let kinds: Vec<_> = none.into_iter().chain(all).collect();
-    let name = Line::new("publisher_name", msg::PUBLISHER_NAME, &draft.publisher_name);
+    let not_stated = [("", fields.text(msg::NOT_STATED))];
+    let listed = vocabulary::PUBLISHER_TYPES.iter().map(|kind| (kind.code, kind.label(tag)));
+    let kinds: Vec<_> = not_stated.into_iter().chain(listed).collect();
+    let name = Input::new("publisher_name", msg::PUBLISHER_NAME, &draft.publisher_name);
 
     html! {
         p.hint { (fields.text(if is_new { msg::ISSUER_HINT } else { msg::ISSUER_EDIT_HINT })) }
-        (fields.line(Line { required: is_new, ..name.autocomplete("organization") }))
-        (fields.select(Line::new("publisher_type", msg::PUBLISHER_TYPE, &draft.publisher_type), &kinds))
-        (fields.line(Line::new("publisher_number", general::ORGANISATION_NUMBER, &draft.publisher_number)
-            .hint(msg::PUBLISHER_NUMBER_HINT)))
+        (fields.input(Input { required: is_new, ..name.autocomplete("organization") }))
+        (fields.select(Input::new("publisher_type", msg::PUBLISHER_TYPE, &draft.publisher_type), &kinds))
+        (fields.input(Input::new("publisher_number", general::ORGANISATION_NUMBER, &draft.publisher_number)
+                .hint(msg::PUBLISHER_NUMBER_HINT)))
     }
 }
 
 pub(super) fn more(fields: &Fields<'_>, draft: &Draft) -> Html {
-    let tag = fields.language.tag();
     let languages = [("SWE", msg::SWE), ("ENG", msg::ENG)];
-    let mut categories =
-        vocabulary::HIGH_VALUE_CATEGORIES.iter().chain(&*vocabulary::HIGH_VALUE_PARTS);
-    let is_unlisted = !draft.high_value.is_empty()
-        && !categories.any(|category| category.code == draft.high_value);
-
     html! {
-        (fields.line(Line::new("landing_page", msg::LANDING_PAGE, &draft.landing_page).kind("url")))
-        (fields.line(Line::new("conforms_to", msg::CONFORMS_TO, &draft.conforms_to)
-            .hint(msg::CONFORMS_TO_HINT).kind("url")))
+        (fields.input(Input::new("landing_page", msg::LANDING_PAGE, &draft.landing_page).kind("url")))
+        (fields.input(Input::new("conforms_to", msg::CONFORMS_TO, &draft.conforms_to)
+                .hint(msg::CONFORMS_TO_HINT).kind("url")))
         fieldset.field {
             legend { (fields.text(msg::LANGUAGES)) }
             (fields.beside("languages", None))
@@ -165,7 +159,21 @@ pub(super) fn more(fields: &Fields<'_>, draft: &Draft) -> Html {
         }
         @if let Some(kept) = fields.kept("high_value") {
             (fields.unchanged("high_value", general::HIGH_VALUE_DATASETS, kept))
-        } @else { div.field {
+        } @else {
+            (high_value_select(fields, draft))
+        }
+    }
+}
+
+fn high_value_select(fields: &Fields<'_>, draft: &Draft) -> Html {
+    let tag = fields.language.tag();
+    let mut categories =
+        vocabulary::HIGH_VALUE_CATEGORIES.iter().chain(&*vocabulary::HIGH_VALUE_PARTS);
+    let is_unlisted = !draft.high_value.is_empty()
+        && !categories.any(|category| category.code == draft.high_value);
+
+    html! {
+        div.field {
             label for="high_value" { (fields.text(msg::HIGH_VALUE)) }
             (fields.beside("high_value", Some(msg::HIGH_VALUE_HINT)))
             select #high_value name="high_value" aria-describedby="high_value-hint" {
@@ -178,13 +186,13 @@ pub(super) fn more(fields: &Fields<'_>, draft: &Draft) -> Html {
                         @for concept in concepts.iter() {
                             option value=(concept.code) selected[concept.code == draft.high_value] {
                                 (concept.label(tag))
+
                             }
                         }
                     }
+                    @if is_unlisted { option value=(draft.high_value) selected { (draft.high_value) } }
                 }
-                @if is_unlisted { option value=(draft.high_value) selected { (draft.high_value) } }
-            }
-        } }
+            } }
     }
 }
 
@@ -196,7 +204,7 @@ pub(super) fn unchanged(fields: &Fields<'_>) -> Html {
     };
     let others = fields.kept.iter().filter(|kept| !is_shown_elsewhere(kept));
     let (named, unnamed): (Vec<&Kept>, Vec<&Kept>) =
-        others.partition(|kept| property(&kept.property).is_some());
+        others.partition(|kept| property_label(&kept.property).is_some());
 
     let list = |all: &[&Kept]| {
         html! { dl { @for kept in all {
@@ -204,7 +212,7 @@ pub(super) fn unchanged(fields: &Fields<'_>) -> Html {
                 @if let Some(number) = kept.distribution {
                     (fields.text(msg::DISTRIBUTION)) " " (number + 1) ": "
                 }
-                @match property(&kept.property) {
+                @match property_label(&kept.property) {
                     Some(name) => (fields.text(name)),
                     None => code { (shortened(&kept.property)) },
                 }
@@ -227,7 +235,7 @@ pub(super) fn unchanged(fields: &Fields<'_>) -> Html {
 }
 
 /// Returns a plain label for a property that the form may be unable to edit.
-fn property(iri: &str) -> Option<Words> {
+fn property_label(iri: &str) -> Option<Words> {
     Some(match iri {
         term::DCTERMS_PUBLISHER => general::PUBLISHER,
         term::DCTERMS_CREATOR => msg::CREATOR,

@@ -10,7 +10,7 @@ use dela_core::query::{Index, IndexError, SearchRequest};
 use dela_core::site::profile;
 use dela_http::error::ApiError;
 use dela_protocol::agency::profile_iri;
-use dela_protocol::api::Sort;
+use dela_protocol::api::{DatasetSummary, Sort};
 use dela_search::{Filters, Term};
 
 /// How many of the agency's records are searched for its publisher. Agencies that describe their
@@ -24,8 +24,8 @@ const FIRST_LICENCE: &str = "CC0-1.0";
 pub(super) fn fill(index: &Index, draft: &mut Draft) -> Result<(), ApiError> {
     draft.licence = usual_licence(index);
     let agency = Agency::of(index)?;
-    let usual = usual_publisher(index, &agency)?;
-    usual.fill(draft);
+    let publisher = usual_publisher(index, &agency)?;
+    publisher.fill(draft);
 
     if !agency.name.is_empty() {
         draft.publisher_name = agency.name;
@@ -33,9 +33,9 @@ pub(super) fn fill(index: &Index, draft: &mut Draft) -> Result<(), ApiError> {
     if let Some(number) = agency.number {
         draft.publisher_number = number;
     }
-    let stated = index.profile(&index.own())?.agent_type;
+    let agent_type = index.profile(&index.own())?.agent_type;
     let mut codes = PUBLISHER_TYPES.iter().map(|kind| kind.code);
-    if let Some(code) = codes.find(|code| publisher_type_iri(code) == stated) {
+    if let Some(code) = codes.find(|code| publisher_type_iri(code) == agent_type) {
         code.clone_into(&mut draft.publisher_type);
     }
     Ok(())
@@ -83,14 +83,16 @@ fn usual_publisher(index: &Index, agency: &Agency) -> Result<PublisherFields, Ap
 
         // An agency without a name cannot be told from the publishers of its own datasets.
         let is_own = agency.name.is_empty() || agency.is(&publisher);
-        let rank = Some([!publisher.number.is_empty(), !publisher.kind.is_empty()]);
+        // An organisation number counts for more than a type.
+        let has_number = !publisher.number.is_empty();
+        let has_type = !publisher.kind.is_empty();
+        let rank = Some((has_number, has_type));
         if is_own && rank > best_rank {
             best = publisher;
             best_rank = rank;
         }
 
-        let is_complete = best_rank == Some([true; 2]);
-        if is_complete {
+        if is_own && has_number && has_type {
             break;
         }
     }
@@ -101,12 +103,9 @@ fn usual_publisher(index: &Index, agency: &Agency) -> Result<PublisherFields, Ap
 pub(super) fn issuer(index: &Index, draft: &Draft) -> Result<Issuer, ApiError> {
     let usual = usual_publisher(index, &Agency::of(index)?)?;
     let typed = draft.publisher_name.trim();
+    let is_usual_name = typed.is_empty() || typed.to_lowercase() == usual.name.to_lowercase();
     let (iri, triples) = match usual.reusable() {
-        Some((iri, triples))
-            if typed.is_empty() || typed.to_lowercase() == usual.name.to_lowercase() =>
-        {
-            (iri.to_owned(), triples.to_vec())
-        }
+        Some((iri, triples)) if is_usual_name => (iri.to_owned(), triples.to_vec()),
         _ => (profile_iri(&index.own()), Vec::new()),
     };
     Ok(Issuer::Known { name: usual.name, iri, triples })
@@ -121,11 +120,13 @@ fn usual_licence(index: &Index) -> String {
         ..SearchRequest::default()
     };
     // The form also works while the index is being built.
-    let found = index.search(&request).map_or_default(|found| found.datasets);
+    let last_changed = index.search(&request).map_or_default(|last_changed| last_changed.datasets);
     // An imported description without a licence shows no choice.
-    let is_first =
-        found.iter().all(|last| last.licences.is_empty() && !last.iri.starts_with("urn:dela:"));
-    let mut used = found.into_iter().flat_map(|dataset| dataset.licences);
+    let is_unlicensed_import = |dataset: &DatasetSummary| {
+        dataset.licences.is_empty() && !dataset.iri.starts_with("urn:dela:")
+    };
+    let is_first_choice = last_changed.iter().all(is_unlicensed_import);
+    let mut used = last_changed.into_iter().flat_map(|dataset| dataset.licences);
     used.find(|key| LICENCES_OFFERED.contains(&key.as_str()))
-        .unwrap_or_else(|| if is_first { FIRST_LICENCE.to_owned() } else { String::new() })
+        .unwrap_or_else(|| if is_first_choice { FIRST_LICENCE.to_owned() } else { String::new() })
 }

@@ -12,7 +12,7 @@ use dela_protocol::api::{
 use dela_protocol::id::AgencyId;
 use maud::{Html, html};
 
-use super::{PATH, ask, button, choose_agency, reason};
+use super::{PATH, button, choose_agency, confirmation_form, reason_field};
 use crate::admin::auth::{Fields, Submitted};
 use crate::admin::layout::redirect;
 use crate::admin::{AdminUi, TYPED_CHARS_MAX};
@@ -42,17 +42,18 @@ pub(super) fn section(
 
     let columns =
         [general::AGENCY, general::ORGANISATION_NUMBER, general::DOMAIN, msg::APPLIED, msg::VOTES];
+    // Only a seat gets checkboxes, and a sole applicant is ticked in advance.
+    let is_ticked = may_move.then_some(pending.len() == 1);
     let rows = html! {
         @for application in &pending {
-            // A sole applicant is ticked in advance.
             @let is_duplicate = duplicates.contains(&application.agency);
-            (row(ui, report, application, is_duplicate, may_move.then_some(pending.len() == 1)))
+            (applicant_row(ui, report, application, is_duplicate, is_ticked))
         }
     };
 
-    let inside = html! {
+    let admission_fields = html! {
         (scrolling_table(ui.frame, columns.map(Plain), &rows))
-        @if may_move { p.hint { (ui.text(msg::ASK_FIRST)) } (reason(ui, "applicants", None)) }
+        @if may_move { p.hint { (ui.text(msg::ASK_FIRST)) } (reason_field(ui, "applicants", None)) }
         p.buttons {
             @if may_move { (button(ui, msg::ADMIT_SELECTED, "", "button")) }
             @if may_move && pending.len() > 1 {
@@ -70,22 +71,26 @@ pub(super) fn section(
         @if !pending.is_empty() {
             section #applications {
                 h2 { (ui.text(msg::APPLICANTS)) " (" (pending.len()) ")" }
-                (ui.form(&format!("{PATH}/admit-review"), &[], &inside))
-                @if may_move {
-                    details {
-                        summary { (ui.text(msg::REFUSE_ONE)) }
-                        (ask(ui, "refuse", &[], &html! {
-                            (choose_agency(ui, "agency", waiting))
-                            (ui.field("refusal", msg::REFUSE_REASON, None, &html! {
-                                input #refusal type="text" name="reason" autocomplete="off" maxlength="500" required;
-                            }))
-                            p { (button(ui, msg::REFUSE_ONE, "", "button second")) }
-                        }))
-                    }
-                }
+                (ui.form(&format!("{PATH}/admit-review"), &[], &admission_fields))
+                @if may_move { (refusal_form(ui, waiting)) }
             }
         }
         @if may_move && !refused.is_empty() { (reconsider(ui, refused)) }
+    }
+}
+
+fn refusal_form(ui: &AdminUi<'_>, applicants: Vec<(&str, AgencyId)>) -> Html {
+    html! {
+        details {
+            summary { (ui.text(msg::REFUSE_ONE)) }
+            (confirmation_form(ui, "refuse", &[], &html! {
+                (choose_agency(ui, "agency", applicants))
+                (ui.field("refusal", msg::REFUSE_REASON, None, &html! {
+                    input #refusal type="text" name="reason" autocomplete="off" maxlength="500" required;
+                }))
+                p { (button(ui, msg::REFUSE_ONE, "", "button second")) }
+            }))
+        }
     }
 }
 
@@ -94,7 +99,7 @@ fn reconsider(ui: &AdminUi<'_>, refused: Vec<(&str, AgencyId)>) -> Html {
     html! {
         details #refused {
             summary { (ui.text(msg::ADMIT_REFUSED)) }
-            (ask(ui, "admit", &[], &html! {
+            (confirmation_form(ui, "admit", &[], &html! {
                 (ui.field("refused-agency", general::AGENCY, None, &html! {
                     select #refused-agency name="agency" {
                         @for (name, id) in refused { option value=(id) { (name) " (" (id.short()) ")" } }
@@ -107,17 +112,19 @@ fn reconsider(ui: &AdminUi<'_>, refused: Vec<(&str, AgencyId)>) -> Html {
 }
 
 /// Returns an applicant's row. It has a checkbox unless `is_ticked` is `None`.
-fn row(
+fn applicant_row(
     ui: &AdminUi<'_>,
     report: &CouncilReport,
     application: &ApplicationView,
     is_duplicate: bool,
     is_ticked: Option<bool>,
 ) -> Html {
-    let motions = report.motions.iter().filter(|motion| {
-        (motion.agency, motion.kind, motion.progress)
-            == (Some(application.agency), MotionKind::Admit, MotionProgress::Open)
+    let open_admissions = report.motions.iter().filter(|motion| {
+        motion.agency == Some(application.agency)
+            && motion.kind == MotionKind::Admit
+            && motion.progress == MotionProgress::Open
     });
+    let leading_motion = open_admissions.max_by_key(|motion| motion.votes_for.len());
 
     html! {
         tr {
@@ -129,10 +136,10 @@ fn row(
                 @if is_duplicate { br; strong { (ui.text(msg::DUPLICATE)) } }
             }
             td { (shown::number(ui.frame, &application.organisation_number, application.organisation_number_is_sound)) }
-            td { (domain(ui, application)) }
+            td { (domain_with_check(ui, application)) }
             td { (shown::day(ui.frame, application.since)) }
             td {
-                @if let Some(motion) = motions.max_by_key(|motion| motion.votes_for.len()) {
+                @if let Some(motion) = leading_motion {
                     a href=(ui.path(&format!("{PATH}?open={}#motions", application.agency.short()))) {
                         (motion.votes_for.len()) " " (ui.text(general::OF)) " " (motion.needed)
                     }
@@ -143,14 +150,14 @@ fn row(
     }
 }
 
-fn domain(ui: &AdminUi<'_>, one: &ApplicationView) -> Html {
+fn domain_with_check(ui: &AdminUi<'_>, one: &ApplicationView) -> Html {
     html! {
         (shown::domain(ui.frame, &one.domain, one.domain_check.as_ref()))
         @if !one.domain.is_empty() && one.domain_check.is_none() { span.quiet { " – " (ui.text(msg::NOT_CHECKED)) } }
     }
 }
 
-fn selection(fields: &Fields) -> NewAdmissions {
+fn selected_admissions(fields: &Fields) -> NewAdmissions {
     let mut new = NewAdmissions::default();
     new.agencies =
         fields.pairs().filter(|(name, _)| *name == "agency").map(|(_, id)| id.to_owned()).collect();
@@ -164,10 +171,10 @@ pub(in crate::admin) async fn review(
     Submitted { signed, fields }: Submitted,
 ) -> PageResult {
     let council = app.council()?;
-    let mut new = selection(&fields);
+    let mut admissions = selected_admissions(&fields);
     let mut report = council.report();
 
-    if fields.one("check") == "yes" {
+    if fields.value("check") == "yes" {
         // Domains that were never checked come first, then the oldest checks, because the timeout
         // may cut the run short.
         report
@@ -176,23 +183,23 @@ pub(in crate::admin) async fn review(
         let agencies =
             report.applications.iter().map(|application| application.agency.to_string()).collect();
         tokio::time::timeout(CHECK_FOR, council.check_domains(agencies, now())).await.ok();
-        return redirect(signed.language(), PATH, [("done", "domains")], "");
+        return redirect(signed.language(), PATH, [("done", "domains")]);
     }
 
-    new.all = fields.one("all") == "yes";
+    admissions.all = fields.value("all") == "yes";
     let mut motions: Vec<MotionView> = Vec::new();
     let mut held_back = Vec::new();
-    if new.all || !new.agencies.is_empty() {
-        // With `true`, this is a dry run that casts no vote.
-        let preview = council.admit(new.clone(), true, now()).await?;
+    if admissions.all || !admissions.agencies.is_empty() {
+        let is_dry_run = true;
+        let preview = council.admit(admissions.clone(), is_dry_run, now()).await?;
         motions = preview.motions;
         held_back = preview.held_back;
     }
     if motions.is_empty() && held_back.is_empty() {
-        return redirect(signed.language(), PATH, [("fault", "applicants")], "");
+        return redirect(signed.language(), PATH, [("fault", "applicants")]);
     }
 
-    let make = move |_: &_, ui: &AdminUi<'_>| {
+    let render = move |_: &_, ui: &AdminUi<'_>| {
         let duplicates = council.duplicate_applicants();
         let (passed, open): (Vec<_>, Vec<_>) =
             motions.iter().partition(|motion| motion.progress == MotionProgress::Passed);
@@ -200,15 +207,9 @@ pub(in crate::admin) async fn review(
             @for (heading, group) in [(msg::MEMBERS_AT_ONCE, passed), (msg::NEED_MORE_VOTES, open)] {
                 @if !group.is_empty() {
                     h2 { (ui.text(heading)) " (" (group.len()) ")" }
-                    ul { @for motion in group { li {
-                        input type="hidden" name="agency" value=[motion.agency];
-                        strong { (motion.name) }
-                        @if let Some(application) = report.applications.iter().find(|candidate| Some(candidate.agency) == motion.agency) {
-                            " " (application.organisation_number) " " (domain(ui, application))
-                            br; code.id { (application.agency) }
-                            @if duplicates.contains(&application.agency) { br; strong { (ui.text(msg::DUPLICATE)) } }
-                        }
-                    } } }
+                    ul {
+                        @for motion in group { li { (selected_applicant(ui, &report, motion, &duplicates)) } }
+                    }
                 }
             }
             @if !held_back.is_empty() {
@@ -224,11 +225,31 @@ pub(in crate::admin) async fn review(
             }
         };
 
-        let form = ui.form(&format!("{PATH}/admit-selected"), &[("reason", &new.reason)], &inside);
+        let form =
+            ui.form(&format!("{PATH}/admit-selected"), &[("reason", &admissions.reason)], &inside);
         let title = ui.text(msg::ADMIT_THESE);
-        Ok(ui.around(title, PATH, &html! { h1 { (title) } (form) }))
+        Ok(ui.in_layout(title, PATH, &html! { h1 { (title) } (form) }))
     };
-    Ok(signed.show(app, make).await)
+    Ok(signed.show(app, render).await)
+}
+
+fn selected_applicant(
+    ui: &AdminUi<'_>,
+    report: &CouncilReport,
+    motion: &MotionView,
+    duplicates: &[AgencyId],
+) -> Html {
+    let application =
+        report.applications.iter().find(|application| Some(application.agency) == motion.agency);
+    html! {
+        input type="hidden" name="agency" value=[motion.agency];
+        strong { (motion.name) }
+        @if let Some(application) = application {
+            " " (application.organisation_number) " " (domain_with_check(ui, application))
+            br; code.id { (application.agency) }
+            @if duplicates.contains(&application.agency) { br; strong { (ui.text(msg::DUPLICATE)) } }
+        }
+    }
 }
 
 /// Proposes or votes for the confirmed applicants.
@@ -236,10 +257,11 @@ pub(in crate::admin) async fn admit(
     app: App,
     Submitted { signed, fields }: Submitted,
 ) -> PageResult {
-    let done =
-        match app.council()?.admit(selection(&fields), false, now()).await?.motions.as_slice() {
-            [only] => only.id.to_string(),
-            _ => "supported".to_owned(),
-        };
-    redirect(signed.language(), PATH, [("done", done.as_str())], "")
+    let is_dry_run = false;
+    let admitted = app.council()?.admit(selected_admissions(&fields), is_dry_run, now()).await?;
+    let done = match admitted.motions.as_slice() {
+        [only] => only.id.to_string(),
+        _ => "supported".to_owned(),
+    };
+    redirect(signed.language(), PATH, [("done", done.as_str())])
 }

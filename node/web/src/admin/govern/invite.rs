@@ -16,7 +16,7 @@ pub(in crate::admin) const PATH: &str = "/share/federation/invite";
 
 pub(in crate::admin) async fn page(app: App, signed: SignedIn) -> Response {
     let node = app.clone();
-    let make = move |_: &_, ui: &AdminUi<'_>| {
+    let render = move |_: &_, ui: &AdminUi<'_>| {
         let invitation = node.council()?.invitation();
         let warning = match Reach::of(&invitation.peers) {
             Reach::Nowhere => Some(msg::OWN_REACH_NOWHERE),
@@ -38,9 +38,9 @@ pub(in crate::admin) async fn page(app: App, signed: SignedIn) -> Response {
                 p { (ui.text(msg::AFTER_INVITING)) }
             }
         };
-        Ok(ui.around(ui.text(msg::INVITE), super::PATH, &main))
+        Ok(ui.in_layout(ui.text(msg::INVITE), super::PATH, &main))
     };
-    signed.show(app, make).await
+    signed.show(app, render).await
 }
 
 /// Points out that others would meet the agency without a name, if it has none.

@@ -30,16 +30,16 @@ const STOPS_WITHIN: Duration = Duration::from_secs(2);
 
 /// Shows the empty field.
 pub(in crate::admin) async fn page(app: App, signed: SignedIn) -> Response {
-    signed.show(app, |_, ui| Ok(whole(ui, "", None))).await
+    signed.show(app, |_, ui| Ok(invitation_page(ui, "", None))).await
 }
 
 /// Finds the invitation in a pasted text, and leads to the confirmation.
 pub(in crate::admin) async fn check(app: App, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
-    let (signed, invitation) = accept(&app, signed, fields.one("invitation")).await?;
+    let (signed, invitation) = accept(&app, signed, fields.value("invitation")).await?;
     let path = format!("{}/join", super::PATH);
     let text = invitation.to_string();
-    redirect(signed.language(), &path, [("invitation", text.as_str())], "")
+    redirect(signed.language(), &path, [("invitation", text.as_str())])
 }
 
 /// Returns the invitation in a text if the node can accept it, or else the form with the error.
@@ -50,19 +50,23 @@ pub(in crate::admin) async fn accept(
 ) -> PageResult<(SignedIn, Invitation)> {
     let node = app.clone();
     let pasted = text.to_owned();
-    let examined = run_blocking(move || Ok(examine(&node.council()?, &pasted)?));
+    let examined = run_blocking(move || Ok(find_acceptable_invitation(&node.council()?, &pasted)?));
     match examined.await? {
         Ok(invitation) => Ok((signed, invitation)),
         Err(error) => {
             let text = text.to_owned();
-            let shown = signed.show(app.clone(), move |_, ui| Ok(whole(ui, &text, Some(error))));
-            Err(Rejection::with(with_status(shown.await, StatusCode::UNPROCESSABLE_ENTITY)))
+            let rendering =
+                signed.show(app.clone(), move |_, ui| Ok(invitation_page(ui, &text, Some(error))));
+            Err(Rejection::with(with_status(rendering.await, StatusCode::UNPROCESSABLE_ENTITY)))
         }
     }
 }
 
 /// The inner error is a message for the field. The outer one is a failure of the node.
-fn examine(council: &Council, text: &str) -> Result<Result<Invitation, Words>, CouncilError> {
+fn find_acceptable_invitation(
+    council: &Council,
+    text: &str,
+) -> Result<Result<Invitation, Words>, CouncilError> {
     let invitation = match Invitation::find(text) {
         Ok(invitation) => invitation,
         Err(InvitationError::Missing) => return Ok(Err(msg::NO_INVITATION)),
@@ -82,9 +86,9 @@ fn examine(council: &Council, text: &str) -> Result<Result<Invitation, Words>, C
     })
 }
 
-fn whole(ui: &AdminUi<'_>, text: &str, error: Option<Words>) -> Html {
+fn invitation_page(ui: &AdminUi<'_>, text: &str, error: Option<Words>) -> Html {
     let main = html! { h1 { (ui.text(msg::ELSEWHERE)) } (form(ui, text, error)) };
-    ui.around(ui.text(msg::ELSEWHERE), super::PATH, &main)
+    ui.in_layout(ui.text(msg::ELSEWHERE), super::PATH, &main)
 }
 
 /// Returns the form in which an invitation is pasted.
@@ -119,7 +123,8 @@ pub(in crate::admin) fn reach_warning(ui: &AdminUi<'_>, invitation: &Invitation)
 /// Moves the node, and sends the browser to the federation page of the restarted node.
 pub(in crate::admin) async fn execute(app: App, signed: SignedIn, text: &str) -> PageResult {
     let language = signed.language();
-    let invitation = accept(&app, signed, text).await?.1.to_string();
+    let (_, invitation) = accept(&app, signed, text).await?;
+    let invitation = invitation.to_string();
     let stop = app.stop.clone();
     run_blocking(move || Ok(app.council()?.join(&invitation)?)).await?;
     if tokio::time::timeout(STOPS_WITHIN, stop.cancelled()).await.is_err() {
@@ -131,7 +136,7 @@ pub(in crate::admin) async fn execute(app: App, signed: SignedIn, text: &str) ->
 /// Redirects to the federation page, and closes the connection. The listening socket stays open,
 /// so the browser's next connection waits for the restart.
 pub(super) fn redirect_to_restarted(language: Language) -> PageResult {
-    let mut response = redirect(language, super::PATH, [("done", "moved")], "")?;
+    let mut response = redirect(language, super::PATH, [("done", "moved")])?;
     response.headers_mut().insert(CONNECTION, HeaderValue::from_static("close"));
     Ok(response)
 }

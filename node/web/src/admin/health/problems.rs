@@ -49,7 +49,7 @@ pub(in crate::admin) fn first(ui: &AdminUi<'_>, problems: Option<&[NodeProblem]>
     html! {
         @if !problems.is_empty() {
             ul.own.problems #problems {
-                @for problem in problems.iter().take(ON_OVERVIEW_MAX) { (item(ui, problem)) }
+                @for problem in problems.iter().take(ON_OVERVIEW_MAX) { (problem_item(ui, problem)) }
             }
         }
         @if problems.len() > ON_OVERVIEW_MAX {
@@ -64,14 +64,14 @@ pub(super) fn all(ui: &AdminUi<'_>, problems: &[NodeProblem]) -> Html {
         @if !problems.is_empty() {
             section #problems {
                 h2 { (ui.text(TITLE)) }
-                ul.own.problems { @for problem in problems { (item(ui, problem)) } }
+                ul.own.problems { @for problem in problems { (problem_item(ui, problem)) } }
             }
         }
     }
 }
 
 /// Returns the URL and the label of the control that resolves a problem, if the user may use it.
-fn control(ui: &AdminUi<'_>, problem: &NodeProblem) -> Option<(String, Words)> {
+fn remedy_link(ui: &AdminUi<'_>, problem: &NodeProblem) -> Option<(String, Words)> {
     let remedy = PAGES.into_iter().find(|(path, _)| Some(*path) == remedy_page(problem));
     let page = remedy.or_else(|| page_for(problem.id.strip_prefix("health-")?));
     let dataset = if ui.may_open(files::PATH) { problem.dataset } else { None };
@@ -80,6 +80,7 @@ fn control(ui: &AdminUi<'_>, problem: &NodeProblem) -> Option<(String, Words)> {
     match (page, dataset_url) {
         (Some((held::PATH, _)), Some(href)) => Some((href, REVIEW)),
         (Some((jobs::PATH, _)), Some(_)) => {
+            // The id of a job's problem has the job's id after its first hyphen.
             let job_id = problem.id.split('-').nth(1)?;
             Some((ui.path_with(jobs::PATH, [("id", job_id)]), i18n::jobs::OPEN))
         }
@@ -88,15 +89,16 @@ fn control(ui: &AdminUi<'_>, problem: &NodeProblem) -> Option<(String, Words)> {
     }
 }
 
-fn item(ui: &AdminUi<'_>, problem: &NodeProblem) -> Html {
+fn problem_item(ui: &AdminUi<'_>, problem: &NodeProblem) -> Html {
     let is_urgent = problem.state == HealthState::Bad;
     // The hints of health checks are written for `dela doctor`, and some are in English only.
-    let check = problem.id.strip_prefix("health-");
+    let health_check = problem.id.strip_prefix("health-");
     let cause = plain(&problem.cause);
-    let remedy = if check.is_some() { String::new() } else { plain(&problem.remedy) };
-    let control = control(ui, problem);
-    let folded = [(&cause, &problem.cause), (&remedy, &problem.remedy)];
-    let folded: Vec<_> = folded.into_iter().filter(|(shown, whole)| shown != whole).collect();
+    let remedy = if health_check.is_some() { String::new() } else { plain(&problem.remedy) };
+    let control = remedy_link(ui, problem);
+    let shortened_texts = [(&cause, &problem.cause), (&remedy, &problem.remedy)];
+    let shortened_texts: Vec<_> =
+        shortened_texts.into_iter().filter(|(shown, full_text)| shown != full_text).collect();
 
     html! {
         li.urgent[is_urgent] {
@@ -104,11 +106,11 @@ fn item(ui: &AdminUi<'_>, problem: &NodeProblem) -> Html {
                 p { span.tag.stale { (ui.text(if is_urgent { URGENT } else { PROBLEM })) } " " (cause) }
                 p.quiet {
                     (ui.text(SINCE)) " " (time::day(problem.since)) ". " (remedy)
-                    @if control.is_none() && !folded.is_empty() { " " (ui.text(failures::ASK_IT)) }
+                    @if control.is_none() && !shortened_texts.is_empty() { " " (ui.text(failures::ASK_IT)) }
                 }
-                @if !folded.is_empty() || problem.detail.is_some() {
+                @if !shortened_texts.is_empty() || problem.detail.is_some() {
                     (technical::folded(ui.language(), &html! {
-                        @for (_, whole) in &folded { (technical::with_code(whole)) }
+                        @for (_, full_text) in &shortened_texts { (technical::with_code(full_text)) }
                         @if let Some(detail) = &problem.detail { div lang="en" { (technical::with_code(detail)) } }
                     }))
                 }

@@ -49,33 +49,33 @@ const COLUMN_FIELD: &str = "column:";
 pub(super) fn form(ui: &AdminUi<'_>, held: &HeldEdition) -> Html {
     let questions = held.questions();
     let id = held.id();
-    let text = |words: Words, name: &str| ui.text(words).replace("{}", name);
+    let text_naming = |words: Words, name: &str| ui.text(words).replace("{}", name);
 
     html! {
         @for (number, question) in questions.iter().enumerate() {
             @let id = format!("answer-{id}-{number}");
             @match question {
-                Question::Replaces(other) => (choices(&id, "place", ui.text(WHAT_IS_IT), &[
-                    (format!("replaces:{other}"), text(REPLACES, other)),
+                Question::Replaces(other) => (radio_buttons(&id, "place", ui.text(WHAT_IS_IT), &[
+                    (format!("replaces:{other}"), text_naming(REPLACES, other)),
                     ("whole".to_owned(), ui.text(ADDS).to_owned()),
                 ])),
-                Question::IsWhole(period) => (choices(&id, "extent", ui.text(WHAT_IS_IT), &[
-                    ("partial".to_owned(), text(IS_PARTIAL, period)),
-                    ("whole".to_owned(), text(IS_WHOLE, period)),
+                Question::IsWhole(period) => (radio_buttons(&id, "extent", ui.text(WHAT_IS_IT), &[
+                    ("partial".to_owned(), text_naming(IS_PARTIAL, period)),
+                    ("whole".to_owned(), text_naming(IS_WHOLE, period)),
                 ])),
                 Question::Period => div.field {
                     label for=(id) { (ui.text(PERIOD)) }
                     input id=(id) name="period" size="24" required;
                 },
                 Question::SameColumn { heading, known } => div.field {
-                    label for=(id) { (text(SAME_COLUMN, heading)) }
+                    label for=(id) { (text_naming(SAME_COLUMN, heading)) }
                     select id=(id) name={ (COLUMN_FIELD) (heading) } required {
                         option value="" { (ui.text(CHOOSE)) }
-                        @for name in known { option value={ "same:" (name) } { (text(SAME_AS, name)) } }
+                        @for name in known { option value={ "same:" (name) } { (text_naming(SAME_AS, name)) } }
                         option value="new" { (ui.text(NEW_COLUMN)) }
                     }
                 },
-                Question::Total => (choices(&id, "total", ui.text(TOTAL), &[
+                Question::Total => (radio_buttons(&id, "total", ui.text(TOTAL), &[
                     ("yes".to_owned(), ui.text(IS_TOTAL).to_owned()),
                     ("no".to_owned(), ui.text(IS_DATA).to_owned()),
                 ])),
@@ -93,7 +93,7 @@ pub(super) fn form(ui: &AdminUi<'_>, held: &HeldEdition) -> Html {
     }
 }
 
-fn choices(id: &str, field: &str, legend: &str, options: &[(String, String)]) -> Html {
+fn radio_buttons(id: &str, field: &str, legend: &str, options: &[(String, String)]) -> Html {
     html! {
         fieldset.field {
             legend { (legend) }
@@ -110,11 +110,11 @@ fn choices(id: &str, field: &str, legend: &str, options: &[(String, String)]) ->
 /// Reads the answers in a form.
 pub(super) fn read(fields: &Fields) -> Result<Answers, PublishError> {
     let mut answers = Answers::default();
-    answers.replaces = fields.one("place").strip_prefix("replaces:").map(str::to_owned);
-    answers.period.is_whole = [fields.one("place"), fields.one("extent")].contains(&"whole");
+    answers.replaces = fields.value("place").strip_prefix("replaces:").map(str::to_owned);
+    answers.period.is_whole = [fields.value("place"), fields.value("extent")].contains(&"whole");
     answers.period.period =
         fields.sent("period").map(|period| read_period(period.trim())).transpose()?;
-    answers.ends_with_total = fields.one("total") == "yes";
+    answers.ends_with_total = fields.value("total") == "yes";
 
     for (name, value) in fields.pairs() {
         if let Some(heading) = name.strip_prefix(COLUMN_FIELD)

@@ -27,29 +27,26 @@ pub(in crate::admin) async fn identify(
     app: App,
     Submitted { signed, fields }: Submitted,
 ) -> PageResult {
-    let address = address_meant(fields.sent("from").unwrap_or(fields.one("address")));
+    let address = address_meant(fields.sent("from").unwrap_or(fields.value("address")));
     let specification = signed.param("specification");
 
     // A URL that is meant for a certain dataset or specification is that of a file.
-    let is_placed = [fields.one("dataset"), fields.one("draft"), &specification] != [""; 3];
+    let is_placed = !fields.value("dataset").is_empty()
+        || !fields.value("draft").is_empty()
+        || !specification.is_empty();
     let mut catalogue = None;
     if !is_placed && !address.is_empty() {
         catalogue = Box::pin(app.scheduler()?.find_catalogue(&address)).await?;
     }
 
     let Some(catalogue) = catalogue else {
-        let others = fields.pairs().filter(|(name, _)| !["source", "from", "file"].contains(name));
-        // In the entrance, the field `file` has the name of a file that was chosen for upload.
-        let name = fields.sent("from").and(fields.sent("file")).unwrap_or_default();
-        let own =
-            [("source", ""), ("from", &address), ("file", name), ("specification", &specification)];
-        let fields = Fields::from_query(&url::query(own.into_iter().chain(others)));
+        let fields = job_form_fields(&fields, &address, &specification);
         return Box::pin(connect::begin(app, Submitted { signed, fields })).await;
     };
 
     let others = catalogue.other_publishers.clone();
     let typed = RejectedInput { address: address.clone(), others, ..RejectedInput::default() };
-    let shown = signed.show(app, move |_, ui| {
+    let rendering = signed.show(app, move |_, ui| {
         let main = html! {
             h1 { (ui.text(IS_CATALOGUE)) }
             p { (ui.text(COUNT)) " " (ui.language().number(catalogue.datasets)) }
@@ -63,7 +60,18 @@ pub(in crate::admin) async fn identify(
                 button.plain type="submit" { (ui.text(AS_FILE)) }
             }))
         };
-        Ok(ui.around(ui.text(IS_CATALOGUE), super::PATH, &main))
+        Ok(ui.in_layout(ui.text(IS_CATALOGUE), super::PATH, &main))
     });
-    Ok(shown.await)
+    Ok(rendering.await)
+}
+
+/// Returns the fields of the job form for a URL, with the other fields that were sent.
+fn job_form_fields(fields: &Fields, address: &str, specification: &str) -> Fields {
+    // In the entrance, the field `file` has the name of a file that was chosen for upload.
+    let is_from_job_form = fields.sent("from").is_some();
+    let file = if is_from_job_form { fields.sent("file").unwrap_or_default() } else { "" };
+
+    let job = [("source", ""), ("from", address), ("file", file), ("specification", specification)];
+    let others = fields.pairs().filter(|(name, _)| !["source", "from", "file"].contains(name));
+    Fields::from_query(&url::query(job.into_iter().chain(others)))
 }

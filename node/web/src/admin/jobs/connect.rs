@@ -12,10 +12,12 @@ use dela_protocol::id::EntityId;
 use maud::{Html, html};
 use tokio::sync::watch;
 
-use super::{WAIT, controls, progress, query_field, refusal, schedule_fields, typed};
+use super::{
+    WAIT, error_notice, form_controls, job_from_form, progress, query_field, schedule_fields,
+};
 use crate::admin::auth::{Fields, SignedIn, Submitted};
-use crate::admin::field::Line;
-use crate::admin::files::{Chosen, destination, following, gone, show_review};
+use crate::admin::field::Input;
+use crate::admin::files::{UploadTarget, destination, following, gone, show_review};
 use crate::admin::layout::redirect;
 use crate::admin::waiting::{Arrival, Placement, WaitingFile};
 use crate::admin::{AdminUi, Workspaces as _};
@@ -33,8 +35,8 @@ pub(in crate::admin) struct FirstRun {
     result: watch::Receiver<Option<Result<WaitingFile, JobError>>>,
 }
 
-fn target(form: &Fields) -> Chosen<'_> {
-    Chosen::from_fields(form.one("dataset"), form.one("draft"))
+fn target(form: &Fields) -> UploadTarget<'_> {
+    UploadTarget::from_fields(form.value("dataset"), form.value("draft"))
 }
 
 pub(super) async fn page(app: App, signed: SignedIn) -> PageResult {
@@ -55,46 +57,48 @@ async fn show_form(
 }
 
 fn form(ui: &AdminUi<'_>, sources: &[String], fields: &Fields, error: Option<&JobError>) -> Html {
-    let job = typed(fields);
+    let job = job_from_form(fields);
     let (field, id) = target(fields).pair();
-    let chosen = fields.sent("source").or(sources.first().map(String::as_str)).unwrap_or_default();
-    let specification = fields.one("specification");
+    let chosen_source =
+        fields.sent("source").or(sources.first().map(String::as_str)).unwrap_or_default();
+    let specification = fields.value("specification");
 
-    let name = |source: &str| match source.split_once(':') {
-        Some(("database", name)) => format!("{}: {name}", ui.text(msg::DATABASE)),
-        Some(("folder", name)) => format!("{}: {name}", ui.text(msg::FOLDER)),
-        Some((_, name)) => format!("{}: {name}", ui.text(msg::COMMAND)),
+    let source_label = |source: &str| match source.split_once(':') {
+        Some(("database", source_label)) => format!("{}: {source_label}", ui.text(msg::DATABASE)),
+        Some(("folder", source_label)) => format!("{}: {source_label}", ui.text(msg::FOLDER)),
+        Some((_, source_label)) => format!("{}: {source_label}", ui.text(msg::COMMAND)),
         None => ui.text(msg::URL).to_owned(),
     };
-    let from =
-        |label, hint| controls(ui).line(Line::new("from", label, &job.from).hint(hint).required());
+    let from_field = |label, hint| {
+        form_controls(ui).input(Input::new("from", label, &job.from).hint(hint).required())
+    };
 
     // A URL that is not meant for a certain dataset may lead to a whole catalogue.
-    let is_unplaced = chosen.is_empty() && id.is_empty() && specification.is_empty();
+    let is_unplaced = chosen_source.is_empty() && id.is_empty() && specification.is_empty();
     let action = if is_unplaced { super::address::PATH } else { PATH };
 
     let main = html! {
         h1 { (ui.text(msg::CONNECT)) }
         p { (ui.text(msg::LEAD)) }
-        (refusal(ui, error))
+        (error_notice(ui, error))
         @if sources.is_empty() { p.quiet { (ui.text(msg::NO_SOURCES)) } } @else {
             nav.buttons aria-label=(ui.text(msg::SOURCE)) {
                 @for source in sources.iter().map(String::as_str).chain([""]) {
-                    a.button.second[source != chosen] aria-current=[(source == chosen).then_some("true")]
-                        href=(ui.path_with(PATH, [(field, id), ("source", source), ("specification", specification)])) { (name(source)) }
+                    a.button.second[source != chosen_source] aria-current=[(source == chosen_source).then_some("true")]
+                        href=(ui.path_with(PATH, [(field, id), ("source", source), ("specification", specification)])) { (source_label(source)) }
                 }
             }
         }
-        (ui.form(action, &[(field, &id), ("source", &chosen), ("specification", &specification)], &html! {
-            @if chosen.is_empty() { (from(msg::URL, msg::URL_HINT)) }
-            @if chosen.starts_with("folder:") { (from(msg::PATTERN, msg::PATTERN_HINT)) (which_files(ui, fields)) }
-            @if chosen.starts_with("database:") { (query_field(ui, &job)) }
-            (controls(ui).line(Line::new("file", msg::FILE, &job.file)))
+        (ui.form(action, &[(field, &id), ("source", &chosen_source), ("specification", &specification)], &html! {
+            @if chosen_source.is_empty() { (from_field(msg::URL, msg::URL_HINT)) }
+            @if chosen_source.starts_with("folder:") { (from_field(msg::PATTERN, msg::PATTERN_HINT)) (which_files(ui, fields)) }
+            @if chosen_source.starts_with("database:") { (query_field(ui, &job)) }
+            (form_controls(ui).input(Input::new("file", msg::FILE, &job.file)))
             (schedule_fields(ui, &job))
             (ui.submit_or_cancel(msg::FETCH, "/share"))
         }))
     };
-    ui.around(ui.text(msg::CONNECT), super::PATH, &main)
+    ui.in_layout(ui.text(msg::CONNECT), super::PATH, &main)
 }
 
 fn which_files(ui: &AdminUi<'_>, fields: &Fields) -> Html {
@@ -103,7 +107,7 @@ fn which_files(ui: &AdminUi<'_>, fields: &Fields) -> Html {
         ("table", msg::ONE_TABLE, Some(msg::ONE_TABLE_HINT)),
         ("all", msg::EVERY_FILE, Some(msg::EVERY_FILE_HINT)),
     ];
-    controls(ui).radios(
+    form_controls(ui).radios(
         "files",
         msg::WHICH_FILES,
         None,
@@ -116,15 +120,15 @@ fn which_files(ui: &AdminUi<'_>, fields: &Fields) -> Html {
 pub(super) async fn begin(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let jobs = app.jobs()?;
     let publisher = app.publisher.clone();
-    let mut job = typed(&fields);
-    job.from = match fields.one("source") {
+    let mut job = job_from_form(&fields);
+    job.from = match fields.value("source") {
         "" => job.from,
         folder if folder.starts_with("folder:") => format!("{folder}/{}", job.from),
         named => named.to_owned(),
     };
 
-    let is_job_one_table = fields.one("files") == "table";
-    if is_job_one_table || fields.one("files") == "all" {
+    let is_job_one_table = fields.value("files") == "table";
+    if is_job_one_table || fields.value("files") == "all" {
         NewJob::EVERY_FILE.clone_into(&mut job.file);
     } else if job.file.is_empty() {
         job.file = suggested_name(&job);
@@ -145,7 +149,7 @@ pub(super) async fn begin(app: App, Submitted { signed, fields }: Submitted) -> 
     app.with_workspace(&signed.key, |workspace| workspace.first_run = Some(run));
 
     let index = app.index.clone();
-    let read = async move {
+    let fetch_for_review = async move {
         let Fetched { received, declared, is_paged, name, .. } =
             jobs.preview(job.clone(), handle).await?;
         let name = match name {
@@ -171,11 +175,11 @@ pub(super) async fn begin(app: App, Submitted { signed, fields }: Submitted) -> 
     // The run also ends when the session drops it, because nobody can then read its result.
     tokio::spawn(async move {
         tokio::select! {
-            result = stop.run_until_cancelled(Box::pin(read)) => drop(sender.send(result)),
+            result = stop.run_until_cancelled(Box::pin(fetch_for_review)) => drop(sender.send(result)),
             () = sender.closed() => {}
         }
     });
-    redirect(signed.language(), WAIT_PATH, [], "")
+    redirect(signed.language(), WAIT_PATH, [])
 }
 
 /// Shows the progress of the first run, and then leads to its review or back to the form.
@@ -188,28 +192,29 @@ pub(super) async fn wait(app: App, signed: SignedIn) -> PageResult {
     match result {
         Some(Ok(file)) => {
             app.with_workspace(&signed.key, |workspace| workspace.first_run = None);
-            let file = following(&app, file, run.form.one("specification")).await?;
+            let file = following(&app, file, run.form.value("specification")).await?;
             show_review(&app, &signed, target(&run.form), file).await
         }
         Some(Err(error)) => show_form(app, signed, run.form, Some(error)).await,
         None => {
-            let make = move |_: &_, ui: &AdminUi<'_>| {
+            let render = move |_: &_, ui: &AdminUi<'_>| {
                 let main = html! { h1 #fetching { (ui.text(msg::FETCHING)) } (progress(ui, &run.handle.progress())) };
-                Ok(ui.around(ui.text(msg::FETCHING), super::PATH, &main))
+                Ok(ui.in_layout(ui.text(msg::FETCHING), super::PATH, &main))
             };
-            let mut page = signed.show(app, make).await;
+            let mut page = signed.show(app, render).await;
             page.headers_mut().insert("refresh", HeaderValue::from_static("1"));
             Ok(page)
         }
     }
 }
 
-/// Adds the job of a file that has just been published, in place of that of the file `former`.
+/// Adds the job of a file that has just been published, in place of that of the file
+/// `replaced_file`.
 pub(in crate::admin) async fn schedule(
     app: &App,
     job: Option<(NewJob, bool)>,
     dataset: EntityId,
-    former: Option<String>,
+    replaced_file: Option<String>,
 ) -> Result<(), ApiError> {
     if let Some((job, is_one_table)) = job {
         if is_one_table {
@@ -221,7 +226,7 @@ pub(in crate::admin) async fn schedule(
             )
             .await?;
         }
-        app.jobs()?.add_in_place_of(job, dataset, true, former).await?;
+        app.jobs()?.add_in_place_of(job, dataset, true, replaced_file).await?;
     }
     Ok(())
 }

@@ -58,10 +58,11 @@ pub(super) async fn run(app: &App, file: &WaitingFile, specification: &Specifica
         reports.into_iter().next().map(Arc::new).ok_or(())
     };
 
+    // The task outlives the wait, and leaves its report in the cache for a later page.
     let task = spawn(async move { slot.get_or_try_init(|| conform).await.cloned() });
     match tokio::time::timeout(WAIT_MAX, task).await {
         Ok(Ok(Ok(report))) => Check::Done(report),
         Ok(_) => Check::Failed,
-        Err(_) => Check::Running,
+        Err(_timed_out) => Check::Running,
     }
 }

@@ -12,7 +12,7 @@ use crate::admin::AdminUi;
 use crate::admin::auth::Fields;
 use crate::i18n::{general, joining as msg};
 use crate::public::dataset::files;
-use crate::public::table::{cut, kind_name};
+use crate::public::table::{kind_name, truncate};
 
 /// How many choices the lists of one page have together, beside those that are selected. Real
 /// specifications and files have under 50 columns each.
@@ -35,34 +35,40 @@ impl Choices {
     ) -> Option<Self> {
         let current = definition.mapping(table);
         let mut chosen = BTreeMap::new();
-        let mut taken = BTreeSet::new();
-        let mut kept = Vec::new();
+        let mut newly_chosen = BTreeSet::new();
+        let mut unchanged = Vec::new();
 
         for (place, term) in definition.columns.iter().enumerate() {
-            let before = current.column(&term.name);
-            let column = fields.sent(&field(place)).map_or(before, |index| {
-                Some(table.columns.get(index.parse::<usize>().ok()?)?.name.as_str())
-            });
+            let current_column = current.column(&term.name);
+            let column = match fields.sent(&field_name(place)) {
+                Some(index) => column_at(table, index),
+                None => current_column,
+            };
             match column {
-                Some(column) if Some(column) == before => kept.push((term, column)),
-                Some(column) if !taken.insert(column) => return None,
-                Some(column) => drop(chosen.insert(term.name.clone(), column.to_owned())),
+                Some(column) if Some(column) == current_column => unchanged.push((term, column)),
+                Some(column) => {
+                    let is_chosen_twice = !newly_chosen.insert(column);
+                    if is_chosen_twice {
+                        return None;
+                    }
+                    chosen.insert(term.name.clone(), column.to_owned());
+                }
                 None => {}
             }
         }
 
         // A new choice takes its column from the list that had it before.
-        let kept = kept.into_iter().filter(|(_, column)| !taken.contains(column));
-        chosen.extend(kept.map(|(term, column)| (term.name.clone(), column.to_owned())));
+        let unchanged = unchanged.into_iter().filter(|(_, column)| !newly_chosen.contains(column));
+        chosen.extend(unchanged.map(|(term, column)| (term.name.clone(), column.to_owned())));
         Some(Self(chosen))
     }
 
     /// Sets `maps_to`, so that a table's mapping to the definition is this one.
     pub(super) fn apply(&self, definition: &Definition, table: &mut TableSchema) {
-        let wanted: BTreeMap<&str, &str> =
+        let term_by_column: BTreeMap<&str, &str> =
             self.0.iter().map(|(term, column)| (column.as_str(), term.as_str())).collect();
         for column in &mut table.columns {
-            let term = wanted.get(column.name.as_str()).copied();
+            let term = term_by_column.get(column.name.as_str()).copied();
             let is_outdated = |old: &mut String| match term {
                 Some(term) => old != term,
                 None => definition.term(old).is_some(),
@@ -76,12 +82,12 @@ impl Choices {
             let mapping = definition.mapping(table);
             let mut is_settled = true;
             for column in &mut table.columns {
-                let term = wanted.get(column.name.as_str()).copied();
+                let term = term_by_column.get(column.name.as_str()).copied();
                 let matched = mapping.matched.iter().find(|pair| pair.column == column.name);
+                let matches_as_wanted = matched.map(|pair| pair.term.as_str()) == term;
+                // An empty name excludes the column.
                 let choice = term.unwrap_or_default();
-                if matched.map(|pair| pair.term.as_str()) != term
-                    && column.maps_to.as_deref() != Some(choice)
-                {
+                if !matches_as_wanted && column.maps_to.as_deref() != Some(choice) {
                     column.maps_to = Some(choice.to_owned());
                     is_settled = false;
                 }
@@ -100,7 +106,13 @@ pub(super) fn clear(table: &mut TableSchema) {
     }
 }
 
-fn field(place: usize) -> String {
+/// Returns the name of the column at the index that a list has sent.
+fn column_at<'a>(table: &'a TableSchema, index: &str) -> Option<&'a str> {
+    let index: usize = index.parse().ok()?;
+    Some(&table.columns.get(index)?.name)
+}
+
+fn field_name(place: usize) -> String {
     format!("t{place}")
 }
 
@@ -112,13 +124,13 @@ pub(super) fn lists(ui: &AdminUi<'_>, definition: &Definition, table: &TableSche
         terms.partition(|(_, term)| mapping.column(&term.name).is_some());
     absent.sort_by_key(|(_, term)| !term.is_required);
 
-    let offered = OPTIONS_MAX / definition.columns.len().max(1);
+    let options_per_list = OPTIONS_MAX / definition.columns.len().max(1);
     let lists = |terms: &[(usize, &Term)]| {
-        html! { @for (place, term) in terms { (list(ui, (*place, *term), table, &mapping, offered)) } }
+        html! { @for (place, term) in terms { (column_select(ui, (*place, *term), table, &mapping, options_per_list)) } }
     };
 
     html! {
-        @if table.columns.len() > offered { p.warning role="note" { (ui.text(msg::NOT_ALL_OFFERED)) } }
+        @if table.columns.len() > options_per_list { p.warning role="note" { (ui.text(msg::NOT_ALL_OFFERED)) } }
         @if absent.is_empty() { p.good { "✓ " (ui.text(msg::ALL_MATCHED)) } }
         @else { p { (ui.text(msg::ABSENT_LEAD)) } (lists(&absent)) }
         @if !matched.is_empty() {
@@ -131,14 +143,14 @@ pub(super) fn lists(ui: &AdminUi<'_>, definition: &Definition, table: &TableSche
 }
 
 /// Shows the list that chooses the column for a term, with the unmatched columns first.
-fn list(
+fn column_select(
     ui: &AdminUi<'_>,
     (place, term): (usize, &Term),
     table: &TableSchema,
     mapping: &Mapping,
-    offered: usize,
+    options_max: usize,
 ) -> Html {
-    let name = field(place);
+    let name = field_name(place);
     let chosen = mapping.column(&term.name);
     let unmatched: BTreeSet<&str> = mapping.unmatched.iter().map(String::as_str).collect();
     let columns = table.columns.iter().map(|column| column.name.as_str()).enumerate();
@@ -146,31 +158,33 @@ fn list(
         .filter(|(_, column)| Some(*column) != chosen)
         .partition(|(_, column)| unmatched.contains(column));
 
-    let room = offered.saturating_sub(free.len());
-    let groups = [(msg::FREE_COLUMNS, free, offered), (msg::TAKEN_COLUMNS, taken, room)];
+    let room_for_taken = options_max.saturating_sub(free.len());
+    let groups =
+        [(msg::FREE_COLUMNS, free, options_max), (msg::TAKEN_COLUMNS, taken, room_for_taken)];
     let selected = table.columns.iter().position(|column| Some(column.name.as_str()) == chosen);
+
+    let distinct_title =
+        term.title.as_ref().filter(|title| title.to_lowercase() != term.name.to_lowercase());
 
     html! {
         div.field {
             label for=(name) {
                 // The report and the template use the name.
                 (term.name)
-                @if let Some(title) = term.title.as_ref().filter(|title| title.to_lowercase() != term.name.to_lowercase()) {
-                    " – " (title)
-                }
+                @if let Some(title) = distinct_title { " – " (title) }
                 @if term.is_required { " " span.quiet { "(" (ui.text(general::REQUIRED)) ")" } }
             }
             p.hint id={ (name) "-hint" } { (describe(ui, term)) }
             select id=(name) name=(name) aria-describedby={ (name) "-hint" } {
                 option value="" { (ui.text(msg::NO_COLUMN)) }
-                @if let Some((index, column)) = selected.zip(chosen) {
-                    option value=(index) selected { (cut(column)) }
+                @if let (Some(index), Some(column)) = (selected, chosen) {
+                    option value=(index) selected { (truncate(column)) }
                 }
                 @for (text, columns, limit) in groups {
                     @if !columns.is_empty() && limit > 0 {
                         optgroup label=(ui.text(text)) {
                             @for (index, column) in columns.into_iter().take(limit) {
-                                option value=(index) { (cut(column)) }
+                                option value=(index) { (truncate(column)) }
                             }
                         }
                     }
@@ -182,7 +196,8 @@ fn list(
 
 /// Describes the content of a specification's column.
 pub(in crate::admin) fn describe(ui: &AdminUi<'_>, term: &Term) -> Html {
-    let allowed: Vec<String> = term.allowed.iter().take(ALLOWED_SHOWN).map(|it| cut(it)).collect();
+    let allowed: Vec<String> =
+        term.allowed.iter().take(ALLOWED_SHOWN).map(|value| truncate(value)).collect();
     html! {
         @if let Some(description) = &term.description { (description) br; }
         (ui.text(msg::KIND)) " " (ui.text(files::kind(kind_name(term.kind))))

@@ -30,32 +30,32 @@ pub(in crate::admin) const JOIN_PATH: &str = "/share/files/join";
 pub(in crate::admin) const LEAVE_PATH: &str = "/share/files/leave";
 
 /// Returns the id of the dataset that a form is about, and its specification.
-async fn subjects(
+async fn dataset_and_specification(
     app: &App,
     Submitted { fields, .. }: &Submitted,
 ) -> PageResult<(EntityId, Arc<Specification>)> {
-    let name = fields.one("dataset").parse::<DatasetName>()?;
+    let name = fields.value("dataset").parse::<DatasetName>()?;
     let id = app.publisher.own_dataset(name).await?;
-    Ok((id, app.specification(fields.one("specification")).await?))
+    Ok((id, app.specification(fields.value("specification")).await?))
 }
 
 /// Joins a dataset that has no table to map.
 pub(in crate::admin) async fn join(app: App, submitted: Submitted) -> PageResult {
-    let (id, specification) = subjects(&app, &submitted).await?;
+    let (id, specification) = dataset_and_specification(&app, &submitted).await?;
     let language = submitted.signed.language();
     let iris = vec![specification.iri().to_owned()];
     let joining = async move { app.publisher.join(id, iris).await };
     run_to_completion(joining).await?;
-    redirect(language, files::PATH, [("dataset", &*id.to_string()), ("done", "joined")], "")
+    redirect(language, files::PATH, [("dataset", &*id.to_string()), ("done", "joined")])
 }
 
 /// Removes a dataset from a specification's combined table.
 pub(in crate::admin) async fn leave(app: App, submitted: Submitted) -> PageResult {
-    let (id, specification) = subjects(&app, &submitted).await?;
+    let (id, specification) = dataset_and_specification(&app, &submitted).await?;
     let language = submitted.signed.language();
     let leaving = async move { app.publisher.leave(id, specification).await };
     run_to_completion(leaving).await?;
-    redirect(language, files::PATH, [("dataset", &*id.to_string()), ("done", "left")], "")
+    redirect(language, files::PATH, [("dataset", &*id.to_string()), ("done", "left")])
 }
 
 /// Returns the names of the columns in a file's main table.
@@ -99,11 +99,12 @@ impl Membership {
         is_kept_by_source: bool,
     ) -> Result<Self, ApiError> {
         let named = DatasetRef { agency: view.summary.agency, dataset: view.summary.id };
-        let table = |file: &DataFile| Some((file.name.clone(), main_table(index, named, file)?));
-        let tables: Vec<_> = view.files.iter().filter_map(table).collect();
+        let named_table =
+            |file: &DataFile| Some((file.name.clone(), main_table(index, named, file)?));
+        let tables: Vec<_> = view.files.iter().filter_map(named_table).collect();
         let followed = index.specifications_of(&named.agency, &named.dataset)?;
-        let first = tables.first().map_or_default(|(_, table)| table.clone());
-        let candidates = Candidates::find(index, &first, &followed)?;
+        let first_table = tables.first().map_or_default(|(_, named_table)| named_table.clone());
+        let candidates = Candidates::find(index, &first_table, &followed)?;
         // The attachment of a harvested dataset outlasts every harvest.
         let may_be_imported = !view.summary.iri.starts_with("urn:dela:") && !is_kept_by_source;
         Ok(Self { dataset: named.dataset, tables, followed, candidates, may_be_imported })
@@ -118,7 +119,7 @@ impl Membership {
             (JOIN_PATH, msg::FOLLOW)
         };
         let suggest = |specification: &Specification| {
-            self.open(ui, specification, first_table.unwrap_or_default(), text)
+            self.mapping_button(ui, specification, first_table.unwrap_or_default(), text)
         };
         html! {
             @if !self.followed.is_empty() || !self.candidates.offered.is_empty() {
@@ -126,7 +127,7 @@ impl Membership {
                     h2 { (ui.text(msg::SPECIFICATIONS)) }
                     @if self.may_be_imported { p.quiet { (ui.text(msg::IMPORT_MAY_UNDO)) } }
                     @if self.followed.is_empty() { p { (ui.text(msg::FOLLOWS_NONE)) } }
-                    @for specification in &self.followed { (self.followed_one(ui, specification)) }
+                    @for specification in &self.followed { (self.followed_specification(ui, specification)) }
                     (self.candidates.suggestions(ui, suggest))
                     @if !self.candidates.offered.is_empty() {
                         details {
@@ -143,30 +144,30 @@ impl Membership {
         }
     }
 
-    fn followed_one(&self, ui: &AdminUi<'_>, one: &Specification) -> Html {
+    fn followed_specification(&self, ui: &AdminUi<'_>, specification: &Specification) -> Html {
         html! {
             div.following {
-                h3 { (ui.text(msg::FOLLOWS)) " " (one.title) }
-                p { (combined_link(ui, one)) " · " (template_link(ui, one)) }
+                h3 { (ui.text(msg::FOLLOWS)) " " (specification.title) }
+                p { (combined_link(ui, specification)) " · " (template_link(ui, specification)) }
                 @if self.tables.is_empty() { p { (ui.text(msg::NO_TABLE_YET)) } }
                 @else { ul.own { @for (name, table) in &self.tables { li {
-                    @let mapping = one.definition.mapping(table);
+                    @let mapping = specification.definition.mapping(table);
                     div {
                         (name)
                         div.quiet {
-                            (matched_columns(ui, mapping.matched.len(), one))
-                            @if !mapping.is_usable(&one.definition) { " " (ui.text(msg::LEFT_OUT)) }
+                            (matched_columns(ui, mapping.matched.len(), specification))
+                            @if !mapping.is_usable(&specification.definition) { " " (ui.text(msg::LEFT_OUT)) }
                         }
                     }
-                    (self.open(ui, one, name, msg::MAP_AND_CHECK))
+                    (self.mapping_button(ui, specification, name, msg::MAP_AND_CHECK))
                 } } } }
                 details {
-                    summary { (ui.text(msg::LEAVE)) span.hidden { " " (one.title) } }
+                    summary { (ui.text(msg::LEAVE)) span.hidden { " " (specification.title) } }
                     p { (ui.text(msg::LEAVE_TEXT)) }
                     (ui.form(
                         LEAVE_PATH,
-                        &[("dataset", &self.dataset), ("specification", &one.id)],
-                        &html! { p { (ui.button(msg::LEAVE, &one.title)) } },
+                        &[("dataset", &self.dataset), ("specification", &specification.id)],
+                        &html! { p { (ui.button(msg::LEAVE, &specification.title)) } },
                     ))
                 }
             }
@@ -174,12 +175,18 @@ impl Membership {
     }
 
     /// The button that opens the mapping of a shared file.
-    fn open(&self, ui: &AdminUi<'_>, one: &Specification, file: &str, text: Words) -> Html {
+    fn mapping_button(
+        &self,
+        ui: &AdminUi<'_>,
+        specification: &Specification,
+        file: &str,
+        text: Words,
+    ) -> Html {
         html! {
-            (ui.form(page::PATH, &[("dataset", &self.dataset), ("specification", &one.id)], &html! {
+            (ui.form(page::PATH, &[("dataset", &self.dataset), ("specification", &specification.id)], &html! {
                 input type="hidden" name="name" value=(file);
                 button.button.second type="submit" name="do" value="begin" {
-                    (ui.text(text)) span.hidden { " " (file) ", " (one.title) }
+                    (ui.text(text)) span.hidden { " " (file) ", " (specification.title) }
                 }
             }))
         }

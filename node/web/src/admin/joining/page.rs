@@ -16,10 +16,10 @@ use maud::{Html, html};
 
 use super::check::{self, Check};
 use super::mapping::{self, Choices};
-use super::{membership, report, stated, template_link};
+use super::{membership, report, stated_specifications, template_link};
 use crate::admin::auth::{SignedIn, Submitted, run_blocking};
-use crate::admin::files::{self, Chosen, begin_review, gone, own_dataset, review_failed};
-use crate::admin::layout::redirect;
+use crate::admin::files::{self, UploadTarget, begin_review, gone, own_dataset, review_failed};
+use crate::admin::layout::{redirect, redirect_to_fragment};
 use crate::admin::waiting::{Placement, WaitingFile};
 use crate::admin::{AdminUi, Workspaces as _, review};
 use crate::i18n::language::Language;
@@ -48,15 +48,15 @@ pub(in crate::admin) async fn show(app: App, signed: SignedIn) -> PageResult {
     let dataset = signed.param("dataset");
     let draft = signed.param("draft");
     let language = signed.language();
-    let target = Chosen::from_fields(&dataset, &draft);
+    let target = UploadTarget::from_fields(&dataset, &draft);
 
     let file = review::find(&app, &signed, target).ok_or_else(|| gone(language))?;
     if !is_mappable(&file) {
-        return back(language, target);
+        return redirect_to_review(language, target);
     }
 
     let specification = app.specification(&signed.param("specification")).await?;
-    let stated = stated(&app, &signed, target).await?;
+    let stated = stated_specifications(&app, &signed, target).await?;
     let view = MappingView {
         check: check::run(&app, &file, &specification).await,
         is_stated: stated.iter().any(|known| known.id == specification.id),
@@ -66,10 +66,10 @@ pub(in crate::admin) async fn show(app: App, signed: SignedIn) -> PageResult {
     };
 
     let done = signed.param("done");
-    let make = move |_: &_, ui: &AdminUi<'_>| {
-        Ok(page(ui, Chosen::from_fields(&dataset, &draft), &view, &done))
+    let render = move |_: &_, ui: &AdminUi<'_>| {
+        Ok(page(ui, UploadTarget::from_fields(&dataset, &draft), &view, &done))
     };
-    Ok(Box::pin(signed.show(app, make)).await)
+    Ok(Box::pin(signed.show(app, render)).await)
 }
 
 /// Returns whether it is settled how a file is read, and whether it has a table.
@@ -77,7 +77,7 @@ fn is_mappable(file: &WaitingFile) -> bool {
     !file.schemas.is_empty() && !file.is_misfit() && file.placement != Placement::Undecided
 }
 
-fn page(ui: &AdminUi<'_>, target: Chosen<'_>, view: &MappingView, done: &str) -> Html {
+fn page(ui: &AdminUi<'_>, target: UploadTarget<'_>, view: &MappingView, done: &str) -> Html {
     let MappingView { file, specification, .. } = view;
     let fault = match done {
         "look-again" => Some(correct::LOOK_AGAIN),
@@ -111,12 +111,12 @@ fn page(ui: &AdminUi<'_>, target: Chosen<'_>, view: &MappingView, done: &str) ->
             (buttons(ui, view))
         }
     };
-    ui.around(&title, "/share/datasets", &main)
+    ui.in_layout(&title, "/share/datasets", &main)
 }
 
 fn buttons(ui: &AdminUi<'_>, view: &MappingView) -> Html {
-    let is_direct = view.file.is_shared_as_shown();
-    let (hint, accept, decline) = match (is_direct, view.is_stated) {
+    let is_saved_at_once = view.file.is_shared_as_shown();
+    let (hint, accept, decline) = match (is_saved_at_once, view.is_stated) {
         (true, true) => (msg::SAVED_AT_ONCE, msg::SAVE_MAPPING, Some(admin::CANCEL)),
         (true, false) => (msg::SAVED_AT_ONCE, msg::FOLLOW, Some(admin::CANCEL)),
         (false, true) => (msg::SAVED_LATER, msg::USE_MAPPING, None),
@@ -132,7 +132,7 @@ fn buttons(ui: &AdminUi<'_>, view: &MappingView) -> Html {
         p.hint { (ui.text(hint)) }
         p.buttons {
             button.button type="submit" name="do" value="follow"
-                formaction=[is_direct.then(|| ui.path(SAVE_PATH))] { (ui.text(accept)) }
+                formaction=[is_saved_at_once.then(|| ui.path(SAVE_PATH))] { (ui.text(accept)) }
             @if let Some(decline) = decline {
                 button.button.second type="submit" name="do" value="decline" { (ui.text(decline)) }
             }
@@ -141,8 +141,8 @@ fn buttons(ui: &AdminUi<'_>, view: &MappingView) -> Html {
 }
 
 /// Redirects to the page on which the file is reviewed.
-fn back(language: Language, target: Chosen<'_>) -> PageResult {
-    redirect(language, review::PATH, [target.pair()], "following")
+fn redirect_to_review(language: Language, target: UploadTarget<'_>) -> PageResult {
+    redirect_to_fragment(language, review::PATH, [target.pair()], "following")
 }
 
 /// Returns the names of the dataset's other files with the same columns, if saving may change them.
@@ -177,29 +177,30 @@ struct Mapped {
 
 impl Mapped {
     /// Applies the form to the file under review, or returns the response that explains why not.
-    async fn read(app: &App, submitted: &Submitted, target: Chosen<'_>) -> PageResult<Self> {
+    async fn read(app: &App, submitted: &Submitted, target: UploadTarget<'_>) -> PageResult<Self> {
         let Submitted { signed, fields } = submitted;
         let language = signed.language();
-        let name = fields.one("specification");
+        let name = fields.value("specification");
         let file = review::find(app, signed, target).ok_or_else(|| gone(language))?;
         let specification = app.specification(name).await?;
-        let again = |done| {
+        let back_to_form = |done| {
             let pairs = [target.pair(), ("specification", name), ("done", done)];
-            Rejection::with(redirect(language, PATH, pairs, ""))
+            Rejection::with(redirect(language, PATH, pairs))
         };
 
         // Neither the file nor the specification may have changed since the form was shown.
         let digest = blake3::Hash::from(specification.digest).to_string();
         let is_current = is_mappable(&file)
-            && review::is_current(&file, fields.one("shown"))
+            && review::is_current(&file, fields.value("shown"))
             && fields.sent("definition").is_none_or(|shown| shown == digest);
         if !is_current {
-            return Err(again("look-again"));
+            return Err(back_to_form("look-again"));
         }
 
-        let table = file.schemas.first().ok_or_else(|| again("look-again"))?;
+        let table = file.schemas.first().ok_or_else(|| back_to_form("look-again"))?;
         let definition = &specification.definition;
-        let choices = Choices::read(fields, definition, table).ok_or_else(|| again("twice"))?;
+        let choices =
+            Choices::read(fields, definition, table).ok_or_else(|| back_to_form("twice"))?;
         let mapped = file.mapped(&app.publisher, |table| choices.apply(definition, table));
         let file = Box::pin(mapped).await.map_err(|error| review_failed(error, language))?;
         Ok(Self { file, specification, choices })
@@ -210,17 +211,17 @@ impl Mapped {
 pub(in crate::admin) async fn change(app: App, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = &submitted;
     let language = signed.language();
-    let dataset = fields.one("dataset");
-    let target = Chosen::from_fields(dataset, fields.one("draft"));
-    let pairs = [target.pair(), ("specification", fields.one("specification"))];
+    let dataset = fields.value("dataset");
+    let target = UploadTarget::from_fields(dataset, fields.value("draft"));
+    let pairs = [target.pair(), ("specification", fields.value("specification"))];
 
-    match fields.one("do") {
+    match fields.value("do") {
         "begin" => {
             let id = own_dataset(&app, dataset, language).await?;
-            let file = WaitingFile::from_shared(&app.publisher, id, fields.one("name"));
+            let file = WaitingFile::from_shared(&app.publisher, id, fields.value("name"));
             let file = Box::pin(file).await.map_err(|error| review_failed(error, language))?;
             begin_review(&app, signed, dataset, &file);
-            redirect(language, PATH, pairs, "")
+            redirect(language, PATH, pairs)
         }
         "decline" => Box::pin(decline(&app, signed, target)).await,
         action => {
@@ -228,77 +229,82 @@ pub(in crate::admin) async fn change(app: App, submitted: Submitted) -> PageResu
                 Box::pin(Mapped::read(&app, &submitted, target)).await?;
             if action != "follow" {
                 review::store(&app, signed, target, file);
-                return redirect(language, PATH, pairs, "result");
+                return redirect_to_fragment(language, PATH, pairs, "result");
             }
-            file.joins = lacking_iri(&app, signed, target, &specification).await?.or(file.joins);
+            file.joins =
+                iri_unless_followed(&app, signed, target, &specification).await?.or(file.joins);
             review::store(&app, signed, target, file);
-            back(language, target)
+            redirect_to_review(language, target)
         }
     }
 }
 
 /// Returns the IRI of a specification, unless the dataset already follows it.
-async fn lacking_iri(
+async fn iri_unless_followed(
     app: &App,
     signed: &SignedIn,
-    target: Chosen<'_>,
+    target: UploadTarget<'_>,
     specification: &Specification,
 ) -> PageResult<Option<String>> {
-    let is_stated = stated(app, signed, target).await?.iter().any(|one| one.id == specification.id);
+    let is_stated = stated_specifications(app, signed, target)
+        .await?
+        .iter()
+        .any(|followed| followed.id == specification.id);
     Ok((!is_stated).then(|| specification.iri().to_owned()))
 }
 
 /// Takes back the decision to follow, and the mapping that was made for it.
-async fn decline(app: &App, signed: &SignedIn, target: Chosen<'_>) -> PageResult {
+async fn decline(app: &App, signed: &SignedIn, target: UploadTarget<'_>) -> PageResult {
     let language = signed.language();
     let mut file = review::find(app, signed, target).ok_or_else(|| gone(language))?;
     if file.is_shared_as_shown() {
         let (_, id) = target.pair();
         app.with_workspace(&signed.key, |workspace| workspace.end_review(id));
-        return redirect(language, files::PATH, [target.pair()], "specifications");
+        return redirect_to_fragment(language, files::PATH, [target.pair()], "specifications");
     }
 
     file.joins = None;
-    if is_mappable(&file) && stated(app, signed, target).await?.is_empty() {
+    if is_mappable(&file) && stated_specifications(app, signed, target).await?.is_empty() {
         let cleared = Box::pin(file.mapped(&app.publisher, mapping::clear)).await;
         file = cleared.map_err(|error| review_failed(error, language))?;
     }
     review::store(app, signed, target, file);
-    back(language, target)
+    redirect_to_review(language, target)
 }
 
 /// Signs the mapping of a shared file, and makes its dataset follow the specification.
 pub(in crate::admin) async fn save(app: App, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = &submitted;
     let language = signed.language();
-    let dataset = fields.one("dataset");
-    let target = Chosen::Dataset(dataset);
+    let dataset = fields.value("dataset");
+    let target = UploadTarget::Dataset(dataset);
 
     let id = own_dataset(&app, dataset, language).await?;
     let mapped = Box::pin(Mapped::read(&app, &submitted, target)).await?;
     if !mapped.file.is_shared_as_shown() {
-        return back(language, target);
+        return redirect_to_review(language, target);
     }
 
-    let mut others = similar_files(&app, dataset, &mapped.file).await?;
-    if fields.one("similar") != "yes" {
-        others.clear();
+    let mut similar_names = similar_files(&app, dataset, &mapped.file).await?;
+    if fields.value("similar") != "yes" {
+        similar_names.clear();
     }
-    let iris = Vec::from_iter(lacking_iri(&app, signed, target, &mapped.specification).await?);
+    let iris =
+        Vec::from_iter(iri_unless_followed(&app, signed, target, &mapped.specification).await?);
     let publishing = app.clone();
     // The mapping comes first, so that the combined table never has the file without it.
     let work = async move {
-        Box::pin(sign(&publishing, id, mapped, others, language)).await?;
+        Box::pin(sign_mappings(&publishing, id, mapped, similar_names, language)).await?;
         publishing.publisher.join(id, iris).await
     };
     run_to_completion(work).await?;
 
     app.with_workspace(&signed.key, |workspace| workspace.end_review(dataset));
-    redirect(language, files::PATH, [target.pair(), ("done", "joined")], "")
+    redirect(language, files::PATH, [target.pair(), ("done", "joined")])
 }
 
 /// Signs the mapping of a file, and the same mapping of the files named in `others`.
-async fn sign(
+async fn sign_mappings(
     app: &App,
     dataset: EntityId,
     Mapped { file, specification, choices }: Mapped,

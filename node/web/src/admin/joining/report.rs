@@ -11,7 +11,7 @@ use crate::admin::AdminUi;
 use crate::i18n::language::Localised as _;
 use crate::i18n::{general, joining as msg};
 use crate::public::dataset::reading;
-use crate::public::table::cut;
+use crate::public::table::truncate;
 
 /// How many kinds of deviation are listed before the rest are folded.
 const DEVIATIONS_SHOWN: usize = 6;
@@ -21,13 +21,13 @@ const NAMES_SHOWN: usize = 20;
 
 pub(super) fn show(ui: &AdminUi<'_>, specification: &Specification, check: &Check) -> Html {
     match check {
-        Check::Done(report) => details(ui, specification, report),
+        Check::Done(report) => conformance_details(ui, specification, report),
         Check::Running => html! { p.warning role="note" { (ui.text(msg::CHECK_RUNNING)) } },
         Check::Failed => html! { p.warning role="note" { (ui.text(msg::CHECK_FAILED)) } },
     }
 }
 
-fn details(ui: &AdminUi<'_>, specification: &Specification, report: &Report) -> Html {
+fn conformance_details(ui: &AdminUi<'_>, specification: &Specification, report: &Report) -> Html {
     let mapping = &report.mapping;
     let number = |count| ui.language().number(count);
     if !mapping.is_usable(&specification.definition) {
@@ -39,7 +39,7 @@ fn details(ui: &AdminUi<'_>, specification: &Specification, report: &Report) -> 
 
     let mut deviations: Vec<&Deviation> = report.deviations.iter().collect();
     deviations.sort_by_key(|deviation| core::cmp::Reverse(deviation.cells));
-    let (first, rest) = deviations.split_at(deviations.len().min(DEVIATIONS_SHOWN));
+    let (most_common, folded) = deviations.split_at(deviations.len().min(DEVIATIONS_SHOWN));
 
     html! {
         p { (matched_columns(ui, mapping.matched.len(), specification)) }
@@ -61,11 +61,11 @@ fn details(ui: &AdminUi<'_>, specification: &Specification, report: &Report) -> 
                 }
                 " " (ui.text(msg::DEVIATIONS_ARE_KEPT))
             }
-            (list(ui, first))
-            @if !rest.is_empty() {
+            (deviation_list(ui, most_common))
+            @if !folded.is_empty() {
                 details {
-                    summary { (ui.text(msg::MORE_DEVIATIONS)) " (" (rest.len()) ")" }
-                    (list(ui, rest))
+                    summary { (ui.text(msg::MORE_DEVIATIONS)) " (" (folded.len()) ")" }
+                    (deviation_list(ui, folded))
                 }
             }
             p.hint { (ui.text(msg::ROW_NUMBERS)) }
@@ -73,11 +73,11 @@ fn details(ui: &AdminUi<'_>, specification: &Specification, report: &Report) -> 
     }
 }
 
-fn list(ui: &AdminUi<'_>, deviations: &[&Deviation]) -> Html {
+fn deviation_list(ui: &AdminUi<'_>, deviations: &[&Deviation]) -> Html {
     let number = |count| ui.language().number(count);
     html! {
         ul.deviations { @for deviation in deviations { li {
-            strong { (cut(&deviation.column)) } ": " (reading::message(ui.frame, &deviation.message)) " "
+            strong { (truncate(&deviation.column)) } ": " (reading::message(ui.frame, &deviation.message)) " "
             span.quiet {
                 "(" (number(deviation.cells)) " "
                 (ui.text(if deviation.cells == 1 { msg::CELL } else { msg::CELLS })) ")"
@@ -112,6 +112,6 @@ fn coordinates(ui: &AdminUi<'_>, summary: &Summary, rows: u64) -> Html {
 }
 
 fn names(names: &[String]) -> String {
-    let shown: Vec<String> = names.iter().take(NAMES_SHOWN).map(|name| cut(name)).collect();
+    let shown: Vec<String> = names.iter().take(NAMES_SHOWN).map(|name| truncate(name)).collect();
     format!("{}{}", shown.join(", "), if names.len() > NAMES_SHOWN { " …" } else { "." })
 }

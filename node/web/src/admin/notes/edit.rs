@@ -17,7 +17,7 @@ use super::publishing::{consent, personal_data};
 use super::{refusal, state_field, state_of};
 use crate::admin::AdminUi;
 use crate::admin::auth::{Fields, SignedIn, Submitted, run_blocking};
-use crate::admin::field::{Fields as Form, Line};
+use crate::admin::field::{Fields as Form, Input};
 use crate::admin::layout::redirect;
 use crate::i18n::general;
 use crate::i18n::language::Language;
@@ -39,7 +39,7 @@ async fn own_note(app: &App, id: &str) -> PageResult<NoteSummary> {
 }
 
 /// Applies the fields of a form to a note. Each translation and each link has a numbered field.
-fn edited(mut note: Note, fields: &Fields, language: Language) -> NewNote {
+fn apply_edits(mut note: Note, fields: &Fields, language: Language) -> NewNote {
     if note.text.is_empty() {
         note.text.push(Text { text: String::new(), language: Some(language.tag().to_owned()) });
     }
@@ -57,13 +57,15 @@ fn edited(mut note: Note, fields: &Fields, language: Language) -> NewNote {
     }
     note.creator = fields.sent("creator").map(str::to_owned).or(note.creator);
     note.cost = fields.sent("cost").map(str::to_owned).or(note.cost);
-    note.state = fields.sent("state").map_or(note.state, |_| state_of(fields));
+    if fields.sent("state").is_some() {
+        note.state = state_of(fields);
+    }
     note.into()
 }
 
 pub(in crate::admin) async fn form(app: App, signed: SignedIn) -> PageResult {
     let found = own_note(&app, &signed.param("id")).await?;
-    let note = edited(found.note, &Fields::default(), signed.language());
+    let note = apply_edits(found.note, &Fields::default(), signed.language());
     Ok(signed.show(app, move |_, ui| Ok(page(ui, found.id, &note, None))).await)
 }
 
@@ -71,22 +73,24 @@ pub(in crate::admin) async fn save(
     app: App,
     Submitted { signed, fields }: Submitted,
 ) -> PageResult {
-    let published = own_note(&app, fields.one("id")).await?;
-    let note = edited(published.note, &fields, signed.language());
+    let published = own_note(&app, fields.value("id")).await?;
+    let note = apply_edits(published.note, &fields, signed.language());
 
     let mut refusal = None;
-    if fields.one("anyway") == "yes" || PersonalData::in_note(&note).is_empty() {
+    if fields.value("anyway") == "yes" || PersonalData::in_note(&note).is_empty() {
         let publisher = app.publisher.clone();
         let sent = note.clone();
-        let publish = async move { publisher.publish_note(sent, false).await };
+        let is_dry_run = false;
+        let publish = async move { publisher.publish_note(sent, is_dry_run).await };
         match run_to_completion(Box::pin(publish)).await {
             Ok(_) => {
                 // An answer is shown below its question.
                 let is_answer = note.kind == NoteKind::Answer;
                 let question = if is_answer { published.subjects.first() } else { None };
-                let shown = question.and_then(|question| question.id.clone());
-                let path = format!("/note/{}", shown.unwrap_or_else(|| published.id.to_string()));
-                return redirect(signed.language(), &path, [], "");
+                let question_id = question.and_then(|question| question.id.clone());
+                let path =
+                    format!("/note/{}", question_id.unwrap_or_else(|| published.id.to_string()));
+                return redirect(signed.language(), &path, []);
             }
             Err(error) if error.status().is_client_error() => refusal = Some(error),
             Err(error) => return Err(error.into()),
@@ -101,37 +105,37 @@ pub(in crate::admin) async fn withdraw(
     app: App,
     Submitted { signed, fields }: Submitted,
 ) -> PageResult {
-    let id = own_note(&app, fields.one("id")).await?.id;
+    let id = own_note(&app, fields.value("id")).await?.id;
     let publisher = app.publisher.clone();
     run_to_completion(Box::pin(async move { publisher.withdraw_note(id).await })).await?;
-    redirect(signed.language(), super::PATH, [("done", "withdrawn")], "")
+    redirect(signed.language(), super::PATH, [("done", "withdrawn")])
 }
 
 fn page(ui: &AdminUi<'_>, id: EntityId, note: &NewNote, error: Option<&ApiError>) -> Html {
     let form = Form { language: ui.language(), faults: &[], kept: &[] };
-    let signs = PersonalData::in_note(note);
+    let personal_data_signs = PersonalData::in_note(note);
 
     let main = html! {
         h1 { (ui.text(msg::EDIT)) }
         (refusal(ui, error))
-        (personal_data(ui, &signs))
+        (personal_data(ui, &personal_data_signs))
         p { (ui.text(msg::IS_PUBLIC)) }
         (ui.form(PATH, &[("id", &id)], &html! {
             @for (number, title) in note.title.iter().enumerate() {
-                (form.line(Line::new(&format!("title{number}"), msg::TITLE, &title.text)))
+                (form.input(Input::new(&format!("title{number}"), msg::TITLE, &title.text)))
             }
             @for (number, text) in note.text.iter().enumerate() {
-                (form.area(Line::new(&format!("text{number}"), msg::TEXT, &text.text), 6))
+                (form.textarea(Input::new(&format!("text{number}"), msg::TEXT, &text.text), 6))
             }
             @for (number, page) in note.page.iter().enumerate() {
-                (form.line(Line::new(&format!("page{number}"), msg::PAGE, page).kind("url")))
+                (form.input(Input::new(&format!("page{number}"), msg::PAGE, page).kind("url")))
             }
             @if let Some(creator) = &note.creator {
-                (form.line(Line::new("creator", msg::CREATOR, creator).hint(msg::SENDER_HINT)))
+                (form.input(Input::new("creator", msg::CREATOR, creator).hint(msg::SENDER_HINT)))
             }
-            @if let Some(cost) = &note.cost { (form.line(Line::new("cost", msg::COST, cost))) }
+            @if let Some(cost) = &note.cost { (form.input(Input::new("cost", msg::COST, cost))) }
             @if note.kind == NoteKind::Answer { (state_field(&form, note.state)) }
-            (consent(ui, &signs))
+            (consent(ui, &personal_data_signs))
             (ui.submit_or_cancel(general::SAVE, super::PATH))
         }))
         section {
@@ -140,5 +144,5 @@ fn page(ui: &AdminUi<'_>, id: EntityId, note: &NewNote, error: Option<&ApiError>
             (ui.form(WITHDRAW_PATH, &[("id", &id)], &ui.button(msg::TAKE_DOWN, &"")))
         }
     };
-    ui.around(ui.text(msg::EDIT), super::PATH, &main)
+    ui.in_layout(ui.text(msg::EDIT), super::PATH, &main)
 }

@@ -41,9 +41,9 @@ pub(in crate::admin) async fn list(app: App, signed: SignedIn) -> Response {
         _ => Some(msg::DONE),
     };
 
-    let make = move |index: &Index, ui: &AdminUi<'_>| {
+    let render = move |index: &Index, ui: &AdminUi<'_>| {
         if let Some(received) = chosen {
-            return single(index, ui, &received, received.private_answer(), &html! {});
+            return message_page(index, ui, &received, received.private_answer(), &html! {});
         }
 
         let own = index.own().to_string();
@@ -52,42 +52,46 @@ pub(in crate::admin) async fn list(app: App, signed: SignedIn) -> Response {
         let main = html! {
             h1 { (ui.text(msg::NAME)) }
             @if let Some(notice) = notice { (ui.success(notice)) }
-            @if let Some(inbox) = &inbox { (waiting(index, ui, &inbox.waiting())?) }
+            @if let Some(inbox) = &inbox { (waiting_messages(index, ui, &inbox.waiting())?) }
             (section(ui.frame, msg::ASKED, &[("about", &own), ("unanswered", "true")], &asked))
-            @if let Some(inbox) = &inbox { (answered(ui, &inbox.answered(), from)) }
+            @if let Some(inbox) = &inbox { (answered_messages(ui, &inbox.answered(), from)) }
             (section(ui.frame, msg::OWN, &[("agency", &own)], &index.notes(&written)?))
             p.buttons { a.button.second href=(ui.path("/share/note")) { (ui.text(msg::WRITE)) } }
         };
-        Ok(ui.around(ui.text(msg::NAME), PATH, &main))
+        Ok(ui.in_layout(ui.text(msg::NAME), PATH, &main))
     };
-    signed.show(app, make).await
+    signed.show(app, render).await
 }
 
-fn waiting(index: &Index, ui: &AdminUi<'_>, all: &[Received]) -> Result<Html, ApiError> {
+fn waiting_messages(
+    index: &Index,
+    ui: &AdminUi<'_>,
+    messages: &[Received],
+) -> Result<Html, ApiError> {
     Ok(html! {
         section {
             h2 { (ui.text(msg::LETTERS)) }
-            p { (ui.text(if all.is_empty() { msg::NO_SUBMISSIONS } else { msg::SUBMISSIONS_TEXT })) }
-            @for received in all.iter().take(WAITING_SHOWN) {
-                article.hit { h3 { (received.letter.title) } (message(index, ui, received, None)?) }
+            p { (ui.text(if messages.is_empty() { msg::NO_SUBMISSIONS } else { msg::SUBMISSIONS_TEXT })) }
+            @for received in messages.iter().take(WAITING_SHOWN) {
+                article.hit { h3 { (received.letter.title) } (message_with_answer_form(index, ui, received, None)?) }
             }
-            @if all.len() > WAITING_SHOWN {
-                p { "+ " (all.len() - WAITING_SHOWN) " " (ui.text(msg::WAITING)) }
+            @if messages.len() > WAITING_SHOWN {
+                p { "+ " (messages.len() - WAITING_SHOWN) " " (ui.text(msg::WAITING)) }
             }
         }
     })
 }
 
-fn answered(ui: &AdminUi<'_>, all: &[Received], from: usize) -> Html {
+fn answered_messages(ui: &AdminUi<'_>, messages: &[Received], from: usize) -> Html {
     let next = from.saturating_add(ANSWERED_SHOWN);
     html! {
-        @if !all.is_empty() { section #answered {
+        @if !messages.is_empty() { section #answered {
             h2 { (ui.text(msg::ANSWERED)) }
-            ul.own { @for Received { id, at, letter, .. } in all.iter().skip(from).take(ANSWERED_SHOWN) { li {
+            ul.own { @for Received { id, at, letter, .. } in messages.iter().skip(from).take(ANSWERED_SHOWN) { li {
                 div { (letter.title) div.quiet { (time::day(*at)) } }
                 (ui.link_button(&ui.path_with(PATH, [("id", &**id)]), msg::CHANGE_ANSWER, &letter.title))
             } } }
-            @if next < all.len() {
+            @if next < messages.len() {
                 @let href = ui.path_with(PATH, [("from", &*next.to_string())]);
                 p { a href={ (href) "#answered" } { (ui.text(msg::EARLIER)) } }
             }
@@ -96,7 +100,7 @@ fn answered(ui: &AdminUi<'_>, all: &[Received], from: usize) -> Html {
 }
 
 /// Returns a page with one message.
-fn single(
+fn message_page(
     index: &Index,
     ui: &AdminUi<'_>,
     received: &Received,
@@ -106,13 +110,13 @@ fn single(
     let main = html! {
         h1 { (received.letter.title) }
         (fault)
-        section { (message(index, ui, received, answer)?) }
+        section { (message_with_answer_form(index, ui, received, answer)?) }
     };
-    Ok(ui.around(ui.text(msg::NAME), PATH, &main))
+    Ok(ui.in_layout(ui.text(msg::NAME), PATH, &main))
 }
 
 /// Shows a message with the form for its answer.
-fn message(
+fn message_with_answer_form(
     index: &Index,
     ui: &AdminUi<'_>,
     received: &Received,
@@ -155,27 +159,26 @@ fn message(
 pub(in crate::admin) async fn settle(app: App, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let language = signed.language();
-    let gone =
+    let already_handled =
         || reject_with(language, StatusCode::NOT_FOUND, msg::IS_HANDLED, msg::IS_HANDLED_TEXT);
-    let inbox = app.inbox.clone().ok_or_else(gone)?;
-    let received = inbox.find(fields.one("id")).ok_or_else(gone)?;
+    let inbox = app.inbox.clone().ok_or_else(already_handled)?;
+    let received = inbox.find(fields.value("id")).ok_or_else(already_handled)?;
 
-    let answer = match fields.one("deed") {
+    let answer = match fields.value("deed") {
         "review" | "own" | "open" => {
             return Box::pin(publishing::submit(app, signed, &fields, inbox, received)).await;
         }
         "delete" => None,
         // Released forms decline a message with a reason, which may be empty.
         "pass" => Some(fields.trimmed("reason", TEXT_CHARS_MAX)),
-        _ => Some(fields.one("answer").trim().replace('\r', "")),
+        _ => Some(fields.value("answer").trim().replace('\r', "")),
     };
 
     let is_stale = fields.sent("shown").is_some_and(|at| at != received.at.to_string());
+    let overwrites_other_answer = is_stale && answer.as_deref() != received.private_answer();
     let fault = match &answer {
-        _ if is_stale && answer.as_deref() != received.private_answer() => {
-            Some(msg::ANSWERED_MEANWHILE)
-        }
-        Some(text) if text.is_empty() && fields.one("deed") != "pass" => Some(msg::TEXT_MISSING),
+        _ if overwrites_other_answer => Some(msg::ANSWERED_MEANWHILE),
+        Some(text) if text.is_empty() && fields.value("deed") != "pass" => Some(msg::TEXT_MISSING),
         Some(text) if text.chars().count() > TEXT_CHARS_MAX => Some(msg::ANSWER_TOO_LONG),
         _ => None,
     };
@@ -186,7 +189,7 @@ pub(in crate::admin) async fn settle(app: App, submitted: Submitted) -> PageResu
                 p { (ui.text(fault)) }
                 @if is_stale { p.description { (received.private_answer().unwrap_or_default()) } }
             } };
-            single(index, ui, &received, answer.as_deref(), &fault)
+            message_page(index, ui, &received, answer.as_deref(), &fault)
         });
         return Ok(with_status(page.await, StatusCode::UNPROCESSABLE_ENTITY));
     }
@@ -200,5 +203,5 @@ pub(in crate::admin) async fn settle(app: App, submitted: Submitted) -> PageResu
         saved.map_err(|error| ApiError::internal(&error))
     };
     run_blocking(save).await?;
-    redirect(language, PATH, [("done", done)], "")
+    redirect(language, PATH, [("done", done)])
 }

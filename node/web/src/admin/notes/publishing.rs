@@ -12,13 +12,13 @@ use maud::{Html, html};
 use super::{PATH, refusal, state_field, state_of};
 use crate::admin::AdminUi;
 use crate::admin::auth::{Fields, SignedIn};
-use crate::admin::field::{Fields as Form, Line};
+use crate::admin::field::{Fields as Form, Input};
 use crate::admin::layout::redirect;
 use crate::i18n::notes::moderation as msg;
 use crate::page::PageResult;
 
 /// Applies the fields of a form to a message.
-fn edited(received: &Received, fields: &Fields) -> PublicMessage {
+fn edited_message(received: &Received, fields: &Fields) -> PublicMessage {
     let mut letter = received.letter.clone();
     let texts = [
         ("title", &mut letter.title),
@@ -33,10 +33,10 @@ fn edited(received: &Received, fields: &Fields) -> PublicMessage {
     if let Some(typed) = fields.sent("page") {
         letter.page = address_meant(typed);
     }
-    let mut message = PublicMessage::new(letter, fields.one("answer").trim().replace('\r', ""));
+    let mut message = PublicMessage::new(letter, fields.value("answer").trim().replace('\r', ""));
     message.state = state_of(fields);
-    message.asks_all = fields.one("deed") == "open" || fields.one("all") == "yes";
-    message.is_confirmed = fields.one("anyway") == "yes";
+    message.asks_all = fields.value("deed") == "open" || fields.value("all") == "yes";
+    message.is_confirmed = fields.value("anyway") == "yes";
     message
 }
 
@@ -48,51 +48,53 @@ pub(super) async fn submit(
     inbox: Inbox,
     received: Received,
 ) -> PageResult {
-    let message = edited(&received, fields);
-    let mut why = None;
+    let message = edited_message(&received, fields);
+    let mut error_to_show = None;
     // The inbox's "review" button only opens the form.
-    if fields.one("deed") != "review" {
+    if fields.value("deed") != "review" {
         let publisher = app.publisher.clone();
         let id = received.id.clone();
         let sent = message.clone();
         let publish = async move { publisher.publish_message(inbox, id, sent).await };
         match run_to_completion(Box::pin(publish)).await {
             Ok(Some(note)) => {
-                return redirect(signed.language(), &format!("/note/{note}"), [], "");
+                return redirect(signed.language(), &format!("/note/{note}"), []);
             }
             Ok(None) => {}
-            Err(error) if error.status().is_client_error() => why = Some(error),
+            Err(error) if error.status().is_client_error() => error_to_show = Some(error),
             Err(error) => return Err(error.into()),
         }
     }
     signed.about.changed_nothing();
-    Ok(signed.show(app, move |_, ui| Ok(page(ui, &received.id, &message, why.as_ref()))).await)
+    Ok(signed
+        .show(app, move |_, ui| Ok(page(ui, &received.id, &message, error_to_show.as_ref())))
+        .await)
 }
 
-fn page(ui: &AdminUi<'_>, id: &str, message: &PublicMessage, why: Option<&ApiError>) -> Html {
+fn page(ui: &AdminUi<'_>, id: &str, message: &PublicMessage, error: Option<&ApiError>) -> Html {
     let form = Form { language: ui.language(), faults: &[], kept: &[] };
     let letter = &message.letter;
-    let found = message.personal_data();
+    let signs = message.personal_data();
     let main = html! {
         h1 { (ui.text(msg::PUBLISH_MESSAGE)) }
-        (refusal(ui, why))
-        (personal_data(ui, &found))
+        (refusal(ui, error))
+        (personal_data(ui, &signs))
         p { (ui.text(msg::IS_PUBLIC)) " " (ui.text(msg::EDIT_FIRST)) }
         (ui.form(PATH, &[("id", &id), ("deed", &"own")], &html! {
-            (form.line(Line::new("title", msg::TITLE, &letter.title).required()))
-            (form.area(Line::new("text", msg::TEXT, &letter.text), 6))
-            (form.line(Line::new("creator", msg::CREATOR, &letter.creator).hint(msg::SENDER_HINT)))
-            (form.line(Line::new("page", msg::PAGE, &letter.page).kind("url")))
+            (form.input(Input::new("title", msg::TITLE, &letter.title).required()))
+            (form.textarea(Input::new("text", msg::TEXT, &letter.text), 6))
+            (form.input(Input::new("creator", msg::CREATOR, &letter.creator).hint(msg::SENDER_HINT)))
+            (form.input(Input::new("page", msg::PAGE, &letter.page).kind("url")))
             @if letter.kind != NoteKind::Use {
-                (form.area(Line::new("answer", msg::PUBLIC_ANSWER, &message.answer), 4))
+                (form.textarea(Input::new("answer", msg::PUBLIC_ANSWER, &message.answer), 4))
             }
             @if letter.kind == NoteKind::Request { (state_field(&form, message.state)) }
             @if message.is_unaddressed() { (ui.checkbox("all", "all", msg::ASK_ALL, message.asks_all)) }
-            (consent(ui, &found))
+            (consent(ui, &signs))
             (ui.submit_or_cancel(msg::PUBLISH, PATH))
         }))
     };
-    ui.around(ui.text(msg::PUBLISH_MESSAGE), PATH, &main)
+    ui.in_layout(ui.text(msg::PUBLISH_MESSAGE), PATH, &main)
 }
 
 /// Names the signs of personal data, above a form.

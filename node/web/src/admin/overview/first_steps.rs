@@ -10,17 +10,17 @@ use crate::admin::setup::form::DetailsForm;
 use crate::admin::{AdminUi, govern, setup};
 use crate::i18n::{council, setup as msg};
 
-/// Returns the three steps. `file` is the form for choosing a data file.
+/// Returns the three steps. `file_form` is the form for choosing a data file.
 pub(super) fn guide(
     ui: &AdminUi<'_>,
     details: &OwnDetails,
     steps: FirstSteps,
-    file: &Html,
+    file_form: &Html,
 ) -> Html {
     let link = |path: &str, text: Words| html! { a href=(ui.path(path)) { (ui.text(text)) } };
     let current = details.current();
 
-    let agency = html! {
+    let agency_step = html! {
         @if steps.is_named {
             p {
                 (current.get(Field::Name).unwrap_or_default())
@@ -32,16 +32,16 @@ pub(super) fn guide(
         }
     };
 
-    let data = html! {
+    let data_step = html! {
         @if steps.has_data {
             p { (link("/share/datasets", msg::SEE_DATASETS)) }
         } @else {
             p { (ui.text(msg::DATA_TEXT)) }
-            (file)
+            (file_form)
         }
     };
 
-    let colleagues = html! {
+    let colleagues_step = html! {
         @if steps.has_colleagues {
             p { (link(govern::PATH, msg::SEE_FEDERATION)) }
         } @else {
@@ -58,9 +58,9 @@ pub(super) fn guide(
             h2 #first-steps-title { (ui.text(msg::FIRST_STEPS)) }
             p { (ui.text(msg::FIRST_STEPS_TEXT)) }
             ol.first-steps {
-                (step(ui, "step-agency", msg::STEP_AGENCY, steps.is_named, &agency))
-                (step(ui, "step-data", msg::STEP_DATA, steps.has_data, &data))
-                (step(ui, "step-federation", msg::STEP_COLLEAGUES, steps.has_colleagues, &colleagues))
+                (step(ui, "step-agency", msg::STEP_AGENCY, steps.is_named, &agency_step))
+                (step(ui, "step-data", msg::STEP_DATA, steps.has_data, &data_step))
+                (step(ui, "step-federation", msg::STEP_COLLEAGUES, steps.has_colleagues, &colleagues_step))
             }
             (ui.form(setup::DISMISS_PATH, &[], &html! {
                 button.plain #dismiss-steps type="submit" { (ui.text(msg::DISMISS)) }

@@ -10,10 +10,10 @@ use dela_http::request::word;
 use dela_protocol::api::{ReplicaOverview, ReplicaRuleReport, ReplicaScope};
 use maud::{Html, html};
 
-use super::{PATH, the_rest};
+use super::{PATH, omitted_note};
 use crate::admin::auth::{SignedIn, Submitted};
 use crate::admin::field::Fields;
-use crate::admin::layout::redirect;
+use crate::admin::layout::redirect_to_fragment;
 use crate::admin::{AdminUi, TYPED_CHARS_MAX, Workspaces as _};
 use crate::i18n::{general, replicas as msg};
 use crate::page::PageResult;
@@ -121,7 +121,7 @@ pub(super) fn section(ui: &AdminUi<'_>, overview: &ReplicaOverview, outcome: &Ou
                     }
                 } } }
             }
-            (the_rest(ui, (RULES_SHOWN, total), "dela replicas"))
+            (omitted_note(ui, (RULES_SHOWN, total), "dela replicas"))
             @if may_change(ui) { (new_rule_form(ui, outcome)) }
         }
     }
@@ -167,16 +167,16 @@ fn without_page_url(text: &str) -> &str {
 pub(in crate::admin) async fn change(app: App, submitted: Submitted) -> PageResult {
     let Submitted { signed, fields } = submitted;
     let language = signed.language();
-    let scope = fields.one("scope");
-    let rule = fields.one("rule");
+    let scope = fields.value("scope");
+    let rule = fields.value("rule");
     let subject = fields.trimmed("subject", TYPED_CHARS_MAX);
-    let is_undo = fields.one("do") == "undo";
+    let is_undo = fields.value("do") == "undo";
 
-    let known = word("rule", rule, &RULES)?;
-    let (change, verb) = if is_undo {
-        (RuleChange::Remove(Some(known)), "undo ")
+    let parsed_rule = word("rule", rule, &RULES)?;
+    let (change, audit_prefix) = if is_undo {
+        (RuleChange::Remove(Some(parsed_rule)), "undo ")
     } else {
-        (RuleChange::Set(known), "")
+        (RuleChange::Set(parsed_rule), "")
     };
 
     let is_agency = word("scope", scope, &[("agency", true), ("dataset", false)])?;
@@ -189,7 +189,7 @@ pub(in crate::admin) async fn change(app: App, submitted: Submitted) -> PageResu
         let names = [subject.as_str(), without_page_url(&subject)].into_iter();
         names.filter_map(|name| name.parse().ok().map(SubjectName::Dataset)).collect()
     };
-    signed.about.set_target(format_args!("{verb}{rule} {scope} {subject}"));
+    signed.about.set_target(format_args!("{audit_prefix}{rule} {scope} {subject}"));
 
     let rejected = |error| Outcome::Rejected {
         error,
@@ -198,6 +198,7 @@ pub(in crate::admin) async fn change(app: App, submitted: Submitted) -> PageResu
         rule: rule.to_owned(),
     };
     let mut outcome = rejected(msg::NOT_FOUND);
+    // The first name that exists decides the outcome.
     for name in names {
         outcome = match app.change_replica_rule(name, change, language).await {
             Ok(report) => Outcome::Done(Box::new(report)),
@@ -214,7 +215,7 @@ pub(in crate::admin) async fn change(app: App, submitted: Submitted) -> PageResu
 
     let anchor = if matches!(outcome, Outcome::Rejected { .. }) { "subject" } else { "" };
     app.with_workspace(&signed.key, |workspace| workspace.replica_rule = outcome);
-    redirect(language, PATH, [], anchor)
+    redirect_to_fragment(language, PATH, [], anchor)
 }
 
 #[cfg(test)]

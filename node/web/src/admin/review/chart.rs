@@ -13,14 +13,14 @@ use super::edits::Effect;
 use super::form::Form;
 use super::view::Panel;
 use crate::admin::auth::Fields;
-use crate::admin::field::Line;
+use crate::admin::field::Input;
 use crate::admin::waiting::WaitingFile;
 use crate::components::html_source::HtmlSource as _;
 use crate::components::map;
 use crate::components::text::one_line;
 use crate::components::visualisation::{self, thumbnail};
 use crate::i18n::{general, review as msg};
-use crate::public::table::cut;
+use crate::public::table::truncate;
 
 /// How many columns or values each list offers: more than there are municipalities.
 const OFFERED_MAX: usize = 400;
@@ -34,7 +34,7 @@ const OPERATIONS: [(&str, Operation, Words); 4] = [
 
 /// Returns the chart that is shown, or else the one that was chosen and cannot be drawn. A column
 /// that follows the latest period is fixed at an empty value.
-fn current(file: &WaitingFile) -> Option<ChartSpec> {
+fn current_spec(file: &WaitingFile) -> Option<ChartSpec> {
     let chosen = match &file.schemas.first()?.chart {
         ChartChoice::Chosen(spec) => Some(spec),
         _ => None,
@@ -44,7 +44,9 @@ fn current(file: &WaitingFile) -> Option<ChartSpec> {
     spec.only.extend(chart.latest.iter().map(|key| (key.clone(), String::new())));
     // With one row in each group, the chart shows the values as they are. Later editions may have
     // more rows, so the chosen operation stays.
-    spec.operation = chosen.map_or(spec.operation, |chosen| chosen.operation);
+    if let Some(chosen) = chosen {
+        spec.operation = chosen.operation;
+    }
     Some(spec)
 }
 
@@ -53,25 +55,25 @@ fn current(file: &WaitingFile) -> Option<ChartSpec> {
 pub(super) fn section(form: &Form<'_>) -> Html {
     let frame = form.ui.frame;
     let file = form.file;
-    let Some(read) = file.schemas.first() else { return html! {} };
+    let Some(schema) = file.schemas.first() else { return html! {} };
     let loaded = form.main.filter(|table| is_small(table)).and_then(|table| table.load().ok());
-    let title = read.chart_title.as_deref().unwrap_or_default();
+    let title = schema.chart_title.as_deref().unwrap_or_default();
     let is_open = form.view.panel == Some(Panel::Chart);
-    let candidates = candidates(form);
+    let candidates = chart_choices(form);
 
     html! {
         div #chart tabindex="-1" {
             h2 { (form.text(general::CHART)) }
             @if is_open || !candidates.is_empty() || !title.is_empty() {
-                (form.fields().line(Line::new("chart_title", msg::CHART_TITLE, title).hint(msg::CHART_TITLE_HINT)))
+                (form.fields().input(Input::new("chart_title", msg::CHART_TITLE, title).hint(msg::CHART_TITLE_HINT)))
             }
             @match &file.chart {
                 Some(chart) => (visualisation::figure_beside_rows(frame, chart)),
-                None if matches!(read.chart, ChartChoice::Chosen(_)) => p.errors role="alert" { (form.text(msg::NOT_DRAWN)) },
+                None if matches!(schema.chart, ChartChoice::Chosen(_)) => p.errors role="alert" { (form.text(msg::NOT_DRAWN)) },
                 None => p.quiet { (form.text(msg::NO_CHART)) },
             }
             (candidates)
-            @if is_open { (panel(form, read)) } @else { p.buttons {
+            @if is_open { (panel(form, schema)) } @else { p.buttons {
                 @if !candidates.is_empty() { (form.button("show-chart", msg::SHOW_CHART)) }
                 (form.opener(Panel::Chart, msg::OWN_CHART))
             } }
@@ -81,46 +83,66 @@ pub(super) fn section(form: &Form<'_>) -> Html {
 }
 
 /// Returns a text that is the same for the same answers in the panel.
-fn answers<'a>(answer: impl Fn(&str) -> &'a str, fixed: usize) -> String {
+fn answers_digest<'a>(answer: impl Fn(&str) -> &'a str, fixed: usize) -> String {
     let names = ["along", "measure", "operation", "by"].map(str::to_owned).into_iter();
     let names = names.chain((0..fixed).map(|number| format!("only-{number}")));
     let values: Vec<String> = names.map(|name| one_line(answer(&name))).collect();
     blake3::hash(values.join("\n").as_bytes()).to_string()
 }
 
-fn panel(form: &Form<'_>, read: &TableSchema) -> Html {
-    let spec = current(form.file).unwrap_or_default();
-    let drawn = form.main.map_or_default(TableFile::chart_columns);
-    // Charts can also use derived columns, which the file's schema does not have.
-    let chart_only =
-        drawn.iter().filter(|(name, _)| read.columns.iter().all(|column| column.name != *name));
-    let derived = chart_only.map(|(name, role)| {
-        let kind = (*role == Role::Measure).then_some(Kind::Number);
-        (name, Some(*role), kind)
-    });
-    let stored = read.columns.iter().enumerate().map(|(place, column)| {
-        let role = form.main.and_then(|table| Some(table.fields().get(place)?.role()));
-        (&column.name, role, column.kind)
-    });
-    let all: Vec<_> = derived.chain(stored).collect();
+/// A column that the lists in the panel can offer.
+struct ChartableColumn<'a> {
+    name: &'a str,
+    role: Option<Role>,
+    kind: Option<Kind>,
+}
 
-    let list = |none: Option<Words>, is_offered: &dyn Fn(Option<Role>, Option<Kind>) -> bool| {
-        let columns = all.iter().filter(|(_, role, kind)| is_offered(*role, *kind));
-        let columns = columns.take(OFFERED_MAX).map(|(name, ..)| ((*name).clone(), cut(name)));
-        let none = none.map(|label| (String::new(), form.text(label).to_owned()));
-        none.into_iter().chain(columns).collect::<Vec<_>>()
+/// Returns the derived columns, which only charts have, and then those of the file's schema.
+fn chartable_columns<'a>(
+    form: &Form<'_>,
+    schema: &'a TableSchema,
+    chart_columns: &'a [(String, Role)],
+) -> Vec<ChartableColumn<'a>> {
+    let mut columns = Vec::new();
+    for (name, role) in chart_columns {
+        let is_derived = schema.columns.iter().all(|column| column.name != *name);
+        if is_derived {
+            let kind = (*role == Role::Measure).then_some(Kind::Number);
+            columns.push(ChartableColumn { name, role: Some(*role), kind });
+        }
+    }
+    for (place, column) in schema.columns.iter().enumerate() {
+        let role = form.main.and_then(|table| Some(table.fields().get(place)?.role()));
+        columns.push(ChartableColumn { name: &column.name, role, kind: column.kind });
+    }
+    columns
+}
+
+fn panel(form: &Form<'_>, schema: &TableSchema) -> Html {
+    let spec = current_spec(form.file).unwrap_or_default();
+    let chart_columns = form.main.map_or_default(TableFile::chart_columns);
+    let chartable = chartable_columns(form, schema, &chart_columns);
+
+    let options_for = |no_column: Option<Words>,
+                       is_offered: &dyn Fn(&ChartableColumn<'_>) -> bool| {
+        let columns = chartable.iter().filter(|column| is_offered(column)).take(OFFERED_MAX);
+        let options = columns.map(|column| (column.name.to_owned(), truncate(column.name)));
+        let no_column = no_column.map(|label| (String::new(), form.text(label).to_owned()));
+        no_column.into_iter().chain(options).collect::<Vec<_>>()
     };
-    let axes = list(None, &|role, _| !matches!(role, Some(Role::Measure | Role::Other)));
-    let measures = list(Some(msg::COUNT), &|_, kind| kind == Some(Kind::Number));
-    let lines = list(Some(general::NO_BREAKDOWN), &|role, _| {
-        role.is_none_or(|role| role == Role::Category)
+    let axes =
+        options_for(None, &|column| !matches!(column.role, Some(Role::Measure | Role::Other)));
+    let measures = options_for(Some(msg::COUNT), &|column| column.kind == Some(Kind::Number));
+    let lines = options_for(Some(general::NO_BREAKDOWN), &|column| {
+        matches!(column.role, None | Some(Role::Category))
     });
 
     let Some((first_axis, _)) = axes.first() else {
         return html! { p #panel { (form.text(msg::NOTHING_TO_DRAW)) } };
     };
     let along = if spec.along.is_empty() { first_axis } else { &spec.along };
-    let suggested = drawn.iter().find(|(_, role)| spec.along.is_empty() && *role == Role::Measure);
+    let suggested =
+        chart_columns.iter().find(|(_, role)| spec.along.is_empty() && *role == Role::Measure);
     let measure =
         spec.measure.as_deref().or(suggested.map(|(name, _)| &**name)).unwrap_or_default();
     let operation = OPERATIONS.iter().find(|(_, operation, _)| *operation == spec.operation);
@@ -129,7 +151,7 @@ fn panel(form: &Form<'_>, read: &TableSchema) -> Html {
     let by = spec.by.as_deref().unwrap_or_default();
 
     // The form carries the values as shown, so that saving can tell whether the user changed any.
-    let shown = |name: &str| match name {
+    let shown_answer = |name: &str| match name {
         "along" => along.as_str(),
         "measure" => measure,
         "operation" => operation,
@@ -141,33 +163,33 @@ fn panel(form: &Form<'_>, read: &TableSchema) -> Html {
     };
 
     form.panel(form.text(msg::OWN_CHART), "chart", &html! {
-        input type="hidden" name="chart_shown" value=(answers(shown, spec.only.len()));
-        (form.select(Line::new("along", msg::ALONG, along).hint(msg::ALONG_HINT), &axes))
-        (form.select(Line::new("measure", msg::MEASURE, measure), &measures))
-        (form.fields().select(Line::new("operation", msg::OPERATION, operation), &operations))
-        (form.select(Line::new("by", general::LINES, by), &lines))
-        @for (number, (name, value)) in spec.only.iter().enumerate() { (only(form, number, name, value)) }
+        input type="hidden" name="chart_shown" value=(answers_digest(shown_answer, spec.only.len()));
+        (form.select(Input::new("along", msg::ALONG, along).hint(msg::ALONG_HINT), &axes))
+        (form.select(Input::new("measure", msg::MEASURE, measure), &measures))
+        (form.fields().select(Input::new("operation", msg::OPERATION, operation), &operations))
+        (form.select(Input::new("by", general::LINES, by), &lines))
+        @for (number, (name, value)) in spec.only.iter().enumerate() { (fixed_value_select(form, number, name, value)) }
         p { (super::button(form.ui, "plain", "suggest-chart", &form.text(msg::SUGGEST))) }
     })
 }
 
 /// The list that chooses the value at which a column is fixed.
-fn only(form: &Form<'_>, number: usize, name: &str, fixed: &str) -> Html {
+fn fixed_value_select(form: &Form<'_>, number: usize, name: &str, fixed: &str) -> Html {
     let values = form.main.and_then(|table| table.values(name, OFFERED_MAX).ok());
     let others = values.iter().flatten().map(String::as_str);
     let others = others.filter(|value| *value != fixed && !value.trim().is_empty());
     let id = format!("only-{number}");
     html! {
         div.field {
-            label for=(id) { (form.text(msg::ONLY)) " " (cut(name)) }
+            label for=(id) { (form.text(msg::ONLY)) " " (truncate(name)) }
             select id=(id) name=(id) {
                 @if fixed.is_empty() {
                     option value="" selected { (form.text(msg::LATEST)) }
                 } @else {
-                    option value=(fixed) selected { (cut(fixed)) }
+                    option value=(fixed) selected { (truncate(fixed)) }
                     option value="" { (form.text(msg::ONLY_IF_NEEDED)) }
                 }
-                @for value in others { option value=(value) { (cut(value)) } }
+                @for value in others { option value=(value) { (truncate(value)) } }
             }
         }
     }
@@ -187,18 +209,18 @@ pub(super) fn apply(
         schema.chart_title = Some(title).filter(|title| !title.is_empty());
     }
 
-    let spec = current(file).unwrap_or_default();
-    let picked = fields.one("candidate");
+    let spec = current_spec(file).unwrap_or_default();
+    let picked = fields.value("candidate");
     let has_new_settings = fields
         .sent("chart_shown")
-        .is_some_and(|shown| shown != answers(|name| fields.one(name), spec.only.len()));
-    if fields.one("do") == "suggest-chart" {
+        .is_some_and(|shown| shown != answers_digest(|name| fields.value(name), spec.only.len()));
+    if fields.value("do") == "suggest-chart" {
         schema.chart = ChartChoice::Automatic;
-    } else if has_new_settings || (fields.one("do") == "chart" && picked.is_empty()) {
-        schema.chart = ChartChoice::Chosen(choose(schema, &spec, fields));
+    } else if has_new_settings || (fields.value("do") == "chart" && picked.is_empty()) {
+        schema.chart = ChartChoice::Chosen(chosen_spec(schema, &spec, fields));
         effect.needs_look = true;
     } else if !picked.is_empty() {
-        let offered = offered(file, file.table().as_ref());
+        let offered = offered_charts(file, file.table().as_ref());
         let chosen = picked.parse().ok().and_then(|number: usize| offered.get(number));
         schema.chart = chosen.map_or(ChartChoice::None, |chart| ChartChoice::Chosen(chart.spec()));
     }
@@ -210,18 +232,18 @@ pub(super) fn apply(
 }
 
 /// Returns the chosen chart, and marks its measure as one.
-fn choose(schema: &mut TableSchema, before: &ChartSpec, fields: &Fields) -> ChartSpec {
+fn chosen_spec(schema: &mut TableSchema, before: &ChartSpec, fields: &Fields) -> ChartSpec {
     // The column may exist only for charts. With an unknown one, the page says that nothing is drawn.
-    let named = |field| {
-        Some(fields.one(field).to_owned())
+    let column_named_in = |field| {
+        Some(fields.value(field).to_owned())
             .filter(|name| (1..=CHART_TEXT_BYTES_MAX).contains(&name.len()))
     };
 
     let mut spec = ChartSpec::default();
-    spec.along = named("along").unwrap_or_default();
-    spec.measure = named("measure");
-    spec.by = named("by").filter(|by| *by != spec.along);
-    let operation = OPERATIONS.iter().find(|(value, ..)| *value == fields.one("operation"));
+    spec.along = column_named_in("along").unwrap_or_default();
+    spec.measure = column_named_in("measure");
+    spec.by = column_named_in("by").filter(|by| *by != spec.along);
+    let operation = OPERATIONS.iter().find(|(value, ..)| *value == fields.value("operation"));
     spec.operation = match operation {
         _ if spec.measure.is_none() => Operation::Count,
         Some((_, operation, _)) => *operation,
@@ -240,14 +262,14 @@ fn choose(schema: &mut TableSchema, before: &ChartSpec, fields: &Fields) -> Char
 /// Returns the values to fix columns at. One that the previous chart needed, and that the publisher
 /// left untouched, does not restrict a different chart.
 fn fixed_values(spec: &ChartSpec, before: &ChartSpec, fields: &Fields) -> BTreeMap<String, String> {
-    let is_same =
+    let is_same_chart =
         (&spec.along, &spec.by, spec.operation) == (&before.along, &before.by, before.operation);
 
     let mut fixed = BTreeMap::new();
-    for (number, (name, old)) in before.only.iter().enumerate() {
-        let value = fields.one(&format!("only-{number}"));
+    for (number, (name, old_value)) in before.only.iter().enumerate() {
+        let value = fields.value(&format!("only-{number}"));
         let is_drawn = *name == spec.along || Some(name) == spec.by.as_ref();
-        let applies = !value.is_empty() && !is_drawn && (is_same || value != old);
+        let applies = !value.is_empty() && !is_drawn && (is_same_chart || value != old_value);
         if applies {
             fixed.insert(name.clone(), value.to_owned());
         }
@@ -256,7 +278,7 @@ fn fixed_values(spec: &ChartSpec, before: &ChartSpec, fields: &Fields) -> BTreeM
 }
 
 /// Computes the charts to pick from, other than the one that is shown. It reads the disk.
-fn offered(file: &WaitingFile, main: Option<&TableFile>) -> Vec<Chart> {
+fn offered_charts(file: &WaitingFile, main: Option<&TableFile>) -> Vec<Chart> {
     let Some(table) = main.filter(|table| !file.is_misfit() && table.fits_in_memory()) else {
         return Vec::new();
     };
@@ -267,8 +289,8 @@ fn offered(file: &WaitingFile, main: Option<&TableFile>) -> Vec<Chart> {
 }
 
 /// Shows those charts as choices. The one in advance changes nothing.
-fn candidates(form: &Form<'_>) -> Html {
-    let charts = offered(form.file, form.main);
+fn chart_choices(form: &Form<'_>) -> Html {
+    let charts = offered_charts(form.file, form.main);
     let has_chart = form.file.chart.is_some();
     let choice = |value: &str, label: &Html| {
         html! { label { input type="radio" name="candidate" value=(value) checked[value.is_empty()]; (label) } }

@@ -17,12 +17,12 @@ use super::edits::Effect;
 use super::form::Form;
 use super::view::Panel;
 use crate::admin::auth::Fields;
-use crate::admin::field::Line;
+use crate::admin::field::Input;
 use crate::components::text::one_line;
 use crate::i18n::admin::form::NOT_STATED;
 use crate::i18n::review as msg;
 use crate::public::dataset::files::DESCRIPTION_CHARS_MAX;
-use crate::public::table::{cut, kind_name};
+use crate::public::table::{kind_name, truncate};
 
 /// The outcome of a correction that would give two columns one name.
 pub(super) const NAME_TAKEN: &str = "name-taken";
@@ -71,7 +71,7 @@ const PERIODS: &Choices<PeriodPart> = &[
     ("none", Some(PeriodPart::None), msg::NO),
 ];
 
-fn list<T: Copy + PartialEq>(
+fn choice_select<T: Copy + PartialEq>(
     form: &Form<'_>,
     (name, label): (&str, Words),
     choices: &Choices<T>,
@@ -81,12 +81,15 @@ fn list<T: Copy + PartialEq>(
     let value = chosen.map_or("", |(value, ..)| *value);
     let options: Vec<_> =
         choices.iter().map(|(value, _, text)| (*value, form.text(*text))).collect();
-    form.fields().select(Line::new(name, label, value), &options)
+    form.fields().select(Input::new(name, label, value), &options)
 }
 
 /// Returns the choice that was sent, or else `before`.
-fn chosen<T: Copy>(choices: &Choices<T>, sent: Option<&str>, before: Option<T>) -> Option<T> {
-    choices.iter().find(|it| Some(it.0) == sent).map_or(before, |it| it.1)
+fn sent_choice<T: Copy>(choices: &Choices<T>, sent: Option<&str>, before: Option<T>) -> Option<T> {
+    match choices.iter().find(|(value, ..)| Some(*value) == sent) {
+        Some((_, meaning, _)) => *meaning,
+        None => before,
+    }
 }
 
 /// One column, as it is read now.
@@ -125,19 +128,19 @@ impl<'a> ColumnView<'a> {
         format!("c{}-{part}", self.place)
     }
 
-    fn different(&self) -> impl Iterator<Item = &str> {
+    fn non_empty_values(&self) -> impl Iterator<Item = &str> {
         self.values.iter().flatten().map(String::as_str).filter(|value| !value.trim().is_empty())
     }
 
-    fn any_value(&self, is_it: impl Fn(&str) -> bool) -> bool {
-        self.values.is_none() || self.different().any(is_it)
+    fn may_have_value(&self, is_match: impl Fn(&str) -> bool) -> bool {
+        self.values.is_none() || self.non_empty_values().any(is_match)
     }
 
     /// Returns whether it has more values than can be ticked.
     fn has_many_values(&self) -> bool {
         let field = self.table.and_then(|table| table.field(&self.schema.name));
         let known = self.values.as_ref().map_or(0, Vec::len);
-        self.different().nth(TOTALS_OFFERED).is_some()
+        self.non_empty_values().nth(TOTALS_OFFERED).is_some()
             || field.is_some_and(|field| field.distinct() > known)
     }
 
@@ -146,7 +149,7 @@ impl<'a> ColumnView<'a> {
         if self.schema.kind == Some(Kind::Number) {
             return self.schema.decimal_comma.is_some();
         }
-        self.any_value(|value| {
+        self.may_have_value(|value| {
             value.contains([',', '.']) && value.contains(|mark: char| mark.is_ascii_digit())
         })
     }
@@ -156,7 +159,7 @@ impl<'a> ColumnView<'a> {
         if self.schema.kind == Some(Kind::Date) {
             return self.schema.month_first.is_some();
         }
-        self.any_value(|value| {
+        self.may_have_value(|value| {
             let mut parts = value.trim().split(['/', '.', '-']);
             let is_short = |part: &str| part.len() <= 2 && part.parse::<u8>().is_ok();
             parts.by_ref().take(2).all(is_short) && parts.next().is_some()
@@ -186,7 +189,7 @@ impl<'a> ColumnView<'a> {
         kinds.extend([("code", msg::CODE), ("boolean", msg::BOOLEAN)]);
         // WKT ends with a parenthesis, and GeoJSON with a brace.
         if self.schema.kind == Some(Kind::Geometry)
-            || self.any_value(|value| value.ends_with([')', '}']))
+            || self.may_have_value(|value| value.ends_with([')', '}']))
         {
             kinds.push(("geometry", msg::GEOMETRY));
         }
@@ -215,9 +218,11 @@ impl<'a> ColumnView<'a> {
     fn possible_totals(&self) -> Vec<&str> {
         let stated = self.schema.meaning.totals.iter().map(String::as_str);
         let likely = self.schema.meaning.not_totals.iter().chain(&self.totals).map(String::as_str);
-        let is_short = self.is_category() && !self.has_many_values();
+        let is_small_category = self.is_category() && !self.has_many_values();
+        let others = is_small_category.then(|| self.non_empty_values()).into_iter().flatten();
+
         let mut values = Vec::new();
-        for value in stated.chain(likely).chain(self.different().take_while(|_| is_short)) {
+        for value in stated.chain(likely).chain(others) {
             if values.len() < TOTALS_OFFERED && !values.contains(&value) {
                 values.push(value);
             }
@@ -229,7 +234,7 @@ impl<'a> ColumnView<'a> {
     fn is_suspected(&self, value: &str) -> bool {
         let meaning = &self.schema.meaning;
         let mut suspected = self.totals.iter().chain(&meaning.not_totals);
-        suspected.any(|it| it == value) && meaning.totals.iter().all(|it| it != value)
+        suspected.any(|other| other == value) && meaning.totals.iter().all(|other| other != value)
     }
 
     fn is_category(&self) -> bool {
@@ -252,11 +257,11 @@ pub(super) struct Controls {
 
 /// Returns the controls of the column at a position in the table in view. Reads the disk.
 pub(super) fn controls(form: &Form<'_>, place: usize) -> Option<Controls> {
-    let shown = ColumnView::new(form.schema()?, form.table, place)?;
-    let name = shortened(&shown.schema.name);
-    let field = shown.field("name");
+    let view = ColumnView::new(form.schema()?, form.table, place)?;
+    let name = single_line_name(&view.schema.name);
+    let field = view.field("name");
     let label = |words| format!("{}: {name}", form.text(words));
-    let unit = shortened(shown.schema.unit.as_deref().unwrap_or_default());
+    let unit = single_line_name(view.schema.unit.as_deref().unwrap_or_default());
     let more = html! { (form.text(msg::MORE)) span.hidden { " " (name) } };
 
     Some(Controls {
@@ -265,13 +270,13 @@ pub(super) fn controls(form: &Form<'_>, place: usize) -> Option<Controls> {
                 size=(name.chars().count().clamp(1, NAME_WIDTH_MAX));
         },
         reading: html! {
-            select name=(shown.field("kind")) aria-label=(label(msg::KIND)) {
-                @for (value, words) in shown.kinds() {
-                    option value=(value) selected[value == shown.kind()] { (form.text(words)) }
+            select name=(view.field("kind")) aria-label=(label(msg::KIND)) {
+                @for (value, words) in view.kinds() {
+                    option value=(value) selected[value == view.kind()] { (form.text(words)) }
                 }
             }
             div {
-                input name=(shown.field("unit")) value=[Some(&unit).filter(|unit| !unit.is_empty())]
+                input name=(view.field("unit")) value=[Some(&unit).filter(|unit| !unit.is_empty())]
                     placeholder=(form.text(msg::UNIT)) aria-label=(label(msg::UNIT));
                 (form.link(form.view.with_panel(Some(Panel::Column(place))), &more))
             }
@@ -281,34 +286,34 @@ pub(super) fn controls(form: &Form<'_>, place: usize) -> Option<Controls> {
 
 /// Shows the further settings of a column. Reads the disk.
 pub(super) fn panel(form: &Form<'_>, place: usize) -> Html {
-    let Some(read) = form.schema() else { return html! {} };
-    let Some(shown) = ColumnView::new(read, form.table, place) else { return html! {} };
-    let shown = shown.with_totals();
-    let meaning = &shown.schema.meaning;
+    let Some(schema) = form.schema() else { return html! {} };
+    let Some(view) = ColumnView::new(schema, form.table, place) else { return html! {} };
+    let view = view.with_totals();
+    let meaning = &view.schema.meaning;
     let summings = SUMMINGS.map(|(value, _, label, hint)| (value, label, Some(hint)));
-    let description = description_line(shown.schema.description.as_deref().unwrap_or_default());
-    form.panel(&format!("{} {}", form.text(msg::MORE_ABOUT), cut(&shown.schema.name)), "show", &html! {
-        (form.fields().area(Line::new(&shown.field("description"), msg::COLUMN_DESCRIPTION, &description).hint(msg::COLUMN_DESCRIPTION_HINT), 2))
-        @if shown.schema.kind == Some(Kind::Number) || shown.is_ambiguous {
-            (form.fields().radios(&shown.field("summing"), msg::SUMMING, None, shown.summing(read), &summings))
+    let description = description_line(view.schema.description.as_deref().unwrap_or_default());
+    form.panel(&format!("{} {}", form.text(msg::MORE_ABOUT), truncate(&view.schema.name)), "show", &html! {
+        (form.fields().textarea(Input::new(&view.field("description"), msg::COLUMN_DESCRIPTION, &description).hint(msg::COLUMN_DESCRIPTION_HINT), 2))
+        @if view.schema.kind == Some(Kind::Number) || view.is_ambiguous {
+            (form.fields().radios(&view.field("summing"), msg::SUMMING, None, view.summing(schema), &summings))
         }
-        (totals(form, &shown))
-        (list(form, (&shown.field("convention"), msg::CONVENTION), CONVENTIONS, meaning.convention))
-        (list(form, (&shown.field("period"), msg::PERIOD), PERIODS, meaning.period))
+        (total_checkboxes(form, &view))
+        (choice_select(form, (&view.field("convention"), msg::CONVENTION), CONVENTIONS, meaning.convention))
+        (choice_select(form, (&view.field("period"), msg::PERIOD), PERIODS, meaning.period))
     })
 }
 
 /// Shows the checkboxes that mark a column's values as totals of other rows, or as ordinary values.
-fn totals(form: &Form<'_>, shown: &ColumnView<'_>) -> Html {
-    let values = shown.possible_totals();
-    let is_stated = |value: &str| shown.schema.meaning.totals.iter().any(|total| total == value);
+fn total_checkboxes(form: &Form<'_>, view: &ColumnView<'_>) -> Html {
+    let values = view.possible_totals();
+    let is_stated = |value: &str| view.schema.meaning.totals.iter().any(|total| total == value);
     let is_likely =
-        |value: &str| !is_stated(value) && shown.totals.iter().any(|other| other == value);
-    let has_more = shown.is_category() && shown.has_many_values();
+        |value: &str| !is_stated(value) && view.totals.iter().any(|other| other == value);
+    let has_more = view.is_category() && view.has_many_values();
 
     html! {
         @if !values.is_empty() {
-            @let name = shown.field("totals");
+            @let name = view.field("totals");
             fieldset.field aria-describedby=(format!("{name}-hint")) {
                 legend { (form.text(msg::TOTALS)) }
                 (form.fields().beside(&name, Some(msg::TOTALS_HINT)))
@@ -318,38 +323,67 @@ fn totals(form: &Form<'_>, shown: &ColumnView<'_>) -> Html {
                         input id=(id) type="checkbox" name=(id) value="yes"
                             checked[is_stated(value)];
                         label for=(id) {
-                            (cut(value))
+                            (truncate(value))
                             @if is_likely(value) { " " span.quiet { "(" (form.text(msg::LIKELY_TOTAL)) ")" } }
                         }
                     }
                 } }
             }
         }
-        @if values.iter().any(|value| shown.is_suspected(value)) {
+        @if values.iter().any(|value| view.is_suspected(value)) {
             fieldset.field {
                 legend { (form.text(msg::NOT_TOTALS)) }
-                div.choices { @for (number, value) in values.iter().enumerate().filter(|(_, other)| shown.is_suspected(other)) {
-                    @let id = shown.field(&format!("ordinary-{number}"));
+                div.choices { @for (number, value) in values.iter().enumerate().filter(|(_, other)| view.is_suspected(other)) {
+                    @let id = view.field(&format!("ordinary-{number}"));
                     div.choice {
                         input id=(id) type="checkbox" name=(id) value="yes"
-                            checked[shown.schema.meaning.not_totals.iter().any(|other| other == value)];
-                        label for=(id) { (cut(value)) }
+                            checked[view.schema.meaning.not_totals.iter().any(|other| other == value)];
+                        label for=(id) { (truncate(value)) }
                     }
                 } }
             }
         }
         @if has_more {
-            @let name = shown.field("total");
-            (form.fields().line(Line::new(&name, msg::OTHER_TOTAL, form.typed(&name, "")).hint(msg::OTHER_TOTAL_HINT)))
+            @let name = view.field("total");
+            (form.fields().input(Input::new(&name, msg::OTHER_TOTAL, form.typed(&name, "")).hint(msg::OTHER_TOTAL_HINT)))
         }
     }
 }
 
 /// Returns a name or a unit on one line, and no longer than a field allows.
-fn shortened(text: &str) -> String {
+fn single_line_name(text: &str) -> String {
     let words = one_line(text);
     let beginning: String = words.chars().take(TEXT_CHARS_MAX).collect();
     beginning.trim_end().to_owned()
+}
+
+/// The positions of the columns that a form has fields for.
+#[derive(Default)]
+struct SentColumns {
+    places: BTreeSet<usize>,
+    /// Those whose panel was open.
+    with_panel: BTreeSet<usize>,
+}
+
+impl SentColumns {
+    fn of(fields: &Fields) -> Self {
+        let mut sent = Self::default();
+        for (name, _) in fields.pairs() {
+            // The name of a column's field is `c`, its position, a hyphen and the setting.
+            let Some((place, setting)) =
+                name.strip_prefix('c').and_then(|rest| rest.split_once('-'))
+            else {
+                continue;
+            };
+            let Ok(place) = place.parse::<usize>() else { continue };
+            sent.places.insert(place);
+            let is_panel_field = !matches!(setting, "name" | "kind" | "unit");
+            if is_panel_field {
+                sent.with_panel.insert(place);
+            }
+        }
+        sent
+    }
 }
 
 /// Applies the fields of the columns to `schema`. Reads the disk.
@@ -360,49 +394,31 @@ pub(super) fn apply(
     fields: &Fields,
     effect: &mut Effect,
 ) {
-    let mut places = BTreeSet::new();
-    let mut with_panel = BTreeSet::new();
-    for (name, _) in fields.pairs() {
-        let Some((place, part)) = name.strip_prefix('c').and_then(|rest| rest.split_once('-'))
-        else {
-            continue;
-        };
-        let Ok(place) = place.parse::<usize>() else { continue };
-        places.insert(place);
-        let is_panel_field = !matches!(part, "name" | "kind" | "unit");
-        if is_panel_field {
-            with_panel.insert(place);
-        }
-    }
+    let SentColumns { places, with_panel } = SentColumns::of(fields);
 
     let before = schema.columns.clone();
     for place in places {
-        let Some(shown) = ColumnView::new(read, table, place) else { continue };
+        let Some(view) = ColumnView::new(read, table, place) else { continue };
         let Some(column) = schema.columns.get_mut(place) else { continue };
         let unchanged = column.clone();
-        set_kind(column, &shown, fields.one(&shown.field("kind")));
-        let shown = if with_panel.contains(&place) { shown.with_totals() } else { shown };
-        set_summing(column, &shown, read, fields);
+        set_kind(column, &view, fields.value(&view.field("kind")));
+        let view = if with_panel.contains(&place) { view.with_totals() } else { view };
+        set_summing(column, &view, read, fields);
         if with_panel.contains(&place) {
-            set_cells(column, &shown, fields);
-            set_totals(column, &shown, fields, effect);
+            set_period_and_convention(column, &view, fields);
+            set_totals(column, &view, fields, effect);
         }
         effect.needs_look |= *column != unchanged;
 
-        set_description(column, fields.sent(&shown.field("description")));
-        let stated = shortened(column.unit.as_deref().unwrap_or_default());
-        let unit = fields.sent(&shown.field("unit")).map(shortened);
-        if let Some(unit) = unit.filter(|unit| *unit != stated) {
-            // An empty unit overrides the one in the file.
-            column.unit = Some(unit);
-        }
+        set_description(column, fields.sent(&view.field("description")));
+        set_unit(column, fields.sent(&view.field("unit")));
 
-        let name = shortened(fields.one(&shown.field("name")));
-        if name.is_empty() || name == shortened(&shown.schema.name) {
+        let name = single_line_name(fields.value(&view.field("name")));
+        if name.is_empty() || name == single_line_name(&view.schema.name) {
             continue;
         }
         if schema.columns.iter().any(|other| other.name == name) {
-            effect.refuse(NAME_TAKEN, &[&shown.field("name")]);
+            effect.refuse(NAME_TAKEN, &[&view.field("name")]);
         } else {
             rename(schema, place, &name);
         }
@@ -426,21 +442,29 @@ fn set_description(column: &mut ColumnSchema, sent: Option<&str>) {
     }
 }
 
+fn set_unit(column: &mut ColumnSchema, sent: Option<&str>) {
+    let shown = single_line_name(column.unit.as_deref().unwrap_or_default());
+    if let Some(typed) = sent.map(single_line_name).filter(|typed| *typed != shown) {
+        // An empty unit overrides the one in the file.
+        column.unit = Some(typed);
+    }
+}
+
 /// Sets the convention of the cells, and their part in the time axis.
-fn set_cells(column: &mut ColumnSchema, shown: &ColumnView<'_>, fields: &Fields) {
+fn set_period_and_convention(column: &mut ColumnSchema, view: &ColumnView<'_>, fields: &Fields) {
     let meaning = &mut column.meaning;
-    meaning.period = chosen(PERIODS, fields.sent(&shown.field("period")), meaning.period);
+    meaning.period = sent_choice(PERIODS, fields.sent(&view.field("period")), meaning.period);
     meaning.convention =
-        chosen(CONVENTIONS, fields.sent(&shown.field("convention")), meaning.convention);
-    if meaning.convention != shown.schema.meaning.convention && column.kind == shown.schema.kind {
+        sent_choice(CONVENTIONS, fields.sent(&view.field("convention")), meaning.convention);
+    if meaning.convention != view.schema.meaning.convention && column.kind == view.schema.kind {
         // Other cells may have another type.
         column.kind = None;
     }
 }
 
-fn set_kind(column: &mut ColumnSchema, shown: &ColumnView<'_>, chosen: &str) {
+fn set_kind(column: &mut ColumnSchema, view: &ColumnView<'_>, chosen: &str) {
     let (kind, decimal_comma, month_first) = match chosen {
-        _ if chosen == shown.kind() => return,
+        _ if chosen == view.kind() => return,
         "text" => (Kind::Text, None, None),
         "number" => (Kind::Number, None, None),
         "number-comma" => (Kind::Number, Some(true), None),
@@ -453,7 +477,7 @@ fn set_kind(column: &mut ColumnSchema, shown: &ColumnView<'_>, chosen: &str) {
         "geometry" => (Kind::Geometry, None, None),
         _ => return,
     };
-    if shown.schema.kind != Some(kind) {
+    if view.schema.kind != Some(kind) {
         column.meaning.role = None;
     }
     column.kind = Some(kind);
@@ -464,44 +488,49 @@ fn set_kind(column: &mut ColumnSchema, shown: &ColumnView<'_>, chosen: &str) {
 /// Sets whether the column may be summed.
 fn set_summing(
     column: &mut ColumnSchema,
-    shown: &ColumnView<'_>,
+    view: &ColumnView<'_>,
     read: &TableSchema,
     fields: &Fields,
 ) {
-    let sent = fields.one(&shown.field("summing"));
-    if column.kind == shown.schema.kind && (sent.is_empty() || sent == shown.summing(read)) {
+    let sent = fields.value(&view.field("summing"));
+    if column.kind == view.schema.kind && (sent.is_empty() || sent == view.summing(read)) {
         return;
     }
-    let chosen = SUMMINGS.iter().find(|(value, ..)| *value == sent);
+    let chosen =
+        SUMMINGS.iter().find(|(value, ..)| *value == sent).and_then(|(_, summing, ..)| *summing);
     let meaning = &mut column.meaning;
-    if column.kind != Some(Kind::Number) {
-        meaning.summing = Summing::Never;
-        meaning.forbids_sums = None;
-    } else if let Some((_, Some(summing @ (Summing::Always | Summing::WithinPeriods)), ..)) = chosen
-    {
-        meaning.summing = *summing;
-        meaning.forbids_sums = None;
-        meaning.role = Some(ColumnRole::Measure);
-    } else {
-        meaning.summing = Summing::Never;
-        meaning.forbids_sums = Some(chosen.is_some_and(|(_, summing, ..)| summing.is_some()));
+    match chosen {
+        _ if column.kind != Some(Kind::Number) => {
+            meaning.summing = Summing::Never;
+            meaning.forbids_sums = None;
+        }
+        Some(summing @ (Summing::Always | Summing::WithinPeriods)) => {
+            meaning.summing = summing;
+            meaning.forbids_sums = None;
+            meaning.role = Some(ColumnRole::Measure);
+        }
+        // Only this flag tells the answer "never" from no answer.
+        never_or_unstated => {
+            meaning.summing = Summing::Never;
+            meaning.forbids_sums = Some(never_or_unstated.is_some());
+        }
     }
 }
 
 fn set_totals(
     column: &mut ColumnSchema,
-    shown: &ColumnView<'_>,
+    view: &ColumnView<'_>,
     fields: &Fields,
     effect: &mut Effect,
 ) {
     // Only the offered values have checkboxes, so the other stated values are kept.
     let totals = &mut column.meaning.totals;
-    let offered = shown.possible_totals();
+    let offered = view.possible_totals();
     totals.retain(|total| !offered.contains(&total.as_str()));
 
     let ticked = |list: &str| -> Vec<String> {
         let is_ticked =
-            |number: usize| fields.one(&shown.field(&format!("{list}-{number}"))) == "yes";
+            |number: usize| fields.value(&view.field(&format!("{list}-{number}"))) == "yes";
         let values = offered.iter().enumerate().filter(|(number, _)| is_ticked(*number));
         values.map(|(_, value)| (*value).to_owned()).collect()
     };
@@ -513,33 +542,34 @@ fn set_totals(
     not_totals.retain(|other| !totals.contains(other));
 
     // A total that was typed in must occur in the column.
-    let typed = fields.one(&shown.field("total")).trim();
+    let typed = fields.value(&view.field("total")).trim();
     if typed.is_empty() {
         return;
     }
-    match shown.table.and_then(|table| table.find_value(&shown.schema.name, typed).ok()?) {
+    match view.table.and_then(|table| table.find_value(&view.schema.name, typed).ok()?) {
         Some(value) if totals.contains(&value) => {}
         Some(value) => totals.push(value),
-        None => effect.refuse(UNKNOWN_TOTAL, &[&shown.field("total")]),
+        None => effect.refuse(UNKNOWN_TOTAL, &[&view.field("total")]),
     }
 }
 
 /// Renames a column, also in the primary key and the chart.
 fn rename(schema: &mut TableSchema, place: usize, name: &str) {
     let Some(column) = schema.columns.get_mut(place) else { return };
-    let old = core::mem::replace(&mut column.name, name.to_owned());
-    let header = column.header.take().unwrap_or_else(|| old.clone());
+    let old_name = core::mem::replace(&mut column.name, name.to_owned());
+    let header = column.header.take().unwrap_or_else(|| old_name.clone());
     column.header = Some(header).filter(|header| header != name);
     column.title = None;
 
-    let mut uses: Vec<&mut String> = schema.primary_key.iter_mut().collect();
+    let mut references: Vec<&mut String> = schema.primary_key.iter_mut().collect();
     if let ChartChoice::Chosen(spec) = &mut schema.chart {
-        if let Some(value) = spec.only.remove(&old) {
+        if let Some(value) = spec.only.remove(&old_name) {
             spec.only.insert(name.to_owned(), value);
         }
-        uses.extend([&mut spec.along].into_iter().chain(&mut spec.measure).chain(&mut spec.by));
+        references
+            .extend([&mut spec.along].into_iter().chain(&mut spec.measure).chain(&mut spec.by));
     }
-    for used in uses.into_iter().filter(|used| **used == old) {
-        name.clone_into(used);
+    for reference in references.into_iter().filter(|reference| **reference == old_name) {
+        name.clone_into(reference);
     }
 }

@@ -7,7 +7,7 @@ use maud::{Html, html};
 use super::edits::Effect;
 use super::form::Form;
 use crate::admin::auth::Fields;
-use crate::admin::field::Line;
+use crate::admin::field::Input;
 use crate::i18n::review as msg;
 
 fn stated(schema: &TableSchema) -> &str {
@@ -22,7 +22,7 @@ pub(super) fn field(form: &Form<'_>, schema: &TableSchema) -> Html {
     html! {
         @if !columns.is_empty() {
             @for name in columns { input type="hidden" name="located" value=(name); }
-            (form.select(Line::new("crs", msg::CRS, stated(schema)).hint(msg::CRS_HINT), &options))
+            (form.select(Input::new("crs", msg::CRS, stated(schema)).hint(msg::CRS_HINT), &options))
         }
     }
 }

@@ -50,23 +50,27 @@ impl Edits {
     pub(super) fn read(file: &WaitingFile, view: View, fields: &Fields) -> Self {
         let mut edits = Self::default();
         let sheets = sheets::all(file);
+
         let mut rules = file.rules().to_vec();
         redaction::remove(&mut rules, fields);
         edits.left_out = sheets::apply(&mut rules, &sheets, view, fields);
         super::outside::apply(&mut rules, fields);
         redaction::apply(&mut rules, file, fields, &mut edits.effect);
-        edits.rules = Some(rules).filter(|rules| rules != file.rules());
-        // Text that was left out has not been shown.
-        let is_outside = |rule: &Rule| rule.action == Action::DropOutside;
-        edits.effect.needs_look |= file.rules().iter().any(is_outside)
-            && edits.rules.as_ref().is_some_and(|rules| !rules.iter().any(is_outside));
+        if rules != file.rules() {
+            // Text that was left out has not been shown.
+            let drops_outside =
+                |rules: &[Rule]| rules.iter().any(|rule| rule.action == Action::DropOutside);
+            edits.effect.needs_look |= drops_outside(file.rules()) && !drops_outside(&rules);
+            edits.rules = Some(rules);
+        }
+
         let table = sheets.get(view.sheet).and_then(|sheet| sheet.table);
         edits.read_schemas(file, table, fields);
         edits
     }
 
     fn read_schemas(&mut self, file: &WaitingFile, table: Option<usize>, fields: &Fields) {
-        let action = fields.one("do");
+        let action = fields.value("do");
         if action == "start-over" {
             self.schemas = Some(Vec::new());
             return;
@@ -80,27 +84,22 @@ impl Edits {
 
         let before = main.clone();
         chart::apply(&mut main, file, fields, &mut self.effect);
-        let mut other = None;
+        let mut edited_other = None;
         match table {
             Some(0) => self.read_table(&mut main, file, 0, fields),
-            Some(table) => {
-                let before = file.editable_schema(table);
-                other.clone_from(&before);
-                if let Some(schema) = &mut other {
-                    self.read_table(schema, file, table, fields);
-                }
-                other = other.filter(|schema| Some(schema) != before.as_ref());
-            }
+            Some(table) => edited_other = self.read_other_table(file, table, fields),
             None => {}
         }
 
         let new_main = layout::chosen_main(file, fields);
-        if main == before && other.is_none() && new_main.is_none() && action != "reread" {
+        let is_main_edited = main != before;
+        let has_changes = is_main_edited || edited_other.is_some() || new_main.is_some();
+        if !has_changes && action != "reread" {
             return;
         }
 
         self.effect.needs_look |= new_main.is_some() || file.is_misfit();
-        let edited = [Some(main.clone()).filter(|main| *main != before), other];
+        let edited = [is_main_edited.then(|| main.clone()), edited_other];
         let mut schemas = file.with_main(new_main.unwrap_or(main));
         for edited in edited.into_iter().flatten() {
             if let Some(schema) =
@@ -110,6 +109,19 @@ impl Edits {
             }
         }
         self.schemas = Some(schemas);
+    }
+
+    /// Returns the schema of a table other than the main one, if the form changes it.
+    fn read_other_table(
+        &mut self,
+        file: &WaitingFile,
+        index: usize,
+        fields: &Fields,
+    ) -> Option<TableSchema> {
+        let before = file.editable_schema(index)?;
+        let mut schema = before.clone();
+        self.read_table(&mut schema, file, index, fields);
+        if schema == before { None } else { Some(schema) }
     }
 
     /// Applies the fields for the columns and the layout of the table with this index.
@@ -124,15 +136,16 @@ impl Edits {
         let table = file.read.table_file(index).ok().flatten();
         columns::apply(schema, read, table.as_ref(), fields, &mut self.effect);
         coordinates::apply(schema, fields, &mut self.effect);
-        let mut stated = schema.clone();
+        let mut before_layout = schema.clone();
         layout::apply(schema, &read.dialect, table.as_ref(), fields, &mut self.effect);
-        self.effect.needs_look |= *schema != stated;
+        self.effect.needs_look |= *schema != before_layout;
+        // A new layout discards the columns, so the form's settings for them are carried over.
         if schema.columns.is_empty() {
-            stated.columns.retain(|column| !read.columns.contains(column));
-            if stated.chart == read.chart {
-                stated.chart = ChartChoice::Automatic;
+            before_layout.columns.retain(|column| !read.columns.contains(column));
+            if before_layout.chart == read.chart {
+                before_layout.chart = ChartChoice::Automatic;
             }
-            self.carried = Some(stated);
+            self.carried = Some(before_layout);
         }
     }
 
@@ -148,7 +161,7 @@ impl Edits {
         }
 
         let has_no_table = |file: &WaitingFile| file.schemas.is_empty() && !file.is_unredactable();
-        let rules_alone = schemas.as_ref().and(rules.clone());
+        let rules_alone = if schemas.is_some() { rules.clone() } else { None };
         let mut changed = Box::pin(file.changed(publisher, schemas, rules)).await?;
         if has_no_table(&changed) {
             effect.fault = Some("no-table");
@@ -163,10 +176,11 @@ impl Edits {
             changed = Box::pin(changed.corrected(publisher, schemas)).await?;
         }
 
-        let columns = |file: &WaitingFile| -> usize {
+        let column_count = |file: &WaitingFile| -> usize {
             file.schemas.iter().map(|schema| schema.columns.len()).sum()
         };
-        effect.needs_look |= columns(&changed) + left_out != columns(file)
+        let has_other_columns = column_count(&changed) + left_out != column_count(file);
+        effect.needs_look |= has_other_columns
             || changed.name() != file.name()
             || !changed.has_only_findings_of(file);
         Ok((changed, effect))

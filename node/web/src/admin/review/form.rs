@@ -9,7 +9,7 @@ use super::PATH;
 use super::sheets::Sheet;
 use super::view::{Panel, View};
 use crate::admin::AdminUi;
-use crate::admin::field::{Fields, Line};
+use crate::admin::field::{Fields, Input};
 use crate::admin::waiting::{Placement, WaitingFile};
 use crate::i18n::review as msg;
 
@@ -97,7 +97,7 @@ impl Form<'_> {
     }
 
     /// Returns a list of choices with owned texts.
-    pub(super) fn select(&self, line: Line<'_>, choices: &[(String, String)]) -> Html {
+    pub(super) fn select(&self, line: Input<'_>, choices: &[(String, String)]) -> Html {
         let choices = choices.iter().map(|(value, label)| (value.as_str(), label.as_str()));
         self.fields().select(line, &choices.collect::<Vec<_>>())
     }

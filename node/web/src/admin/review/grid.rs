@@ -17,7 +17,7 @@ use crate::i18n::admin::form::PUBLISH;
 use crate::i18n::files::{NEXT, PREVIOUS};
 use crate::i18n::{general, review as msg};
 use crate::public::dataset::{files, reading};
-use crate::public::table::{cut, number};
+use crate::public::table::{number, truncate};
 
 /// The most cells on a page, which keeps it below 100 kB, and the least and the most rows. The
 /// controls of a column take as much room as thirty cells.
@@ -41,19 +41,26 @@ pub(super) fn locate(file: &WaitingFile, finding: usize) -> Option<View> {
     let finding = file.read.contents.findings.get(finding)?;
     let key = finding.column.as_ref()?;
     let sheets = sheets::all(file);
-    let position = sheets.iter().position(|sheet| sheet.table == Some(finding.table))?;
+    let sheet_position = sheets.iter().position(|sheet| sheet.table == Some(finding.table))?;
     let table = file.read.table_file(finding.table).ok()??;
-    let place = table.fields().iter().position(|field| field.key() == key);
-    let from = sheets.get(position)?.columns.iter().position(|column| column.place == place)?;
+    let table_column = table.fields().iter().position(|field| field.key() == key);
+    let from = sheets
+        .get(sheet_position)?
+        .columns
+        .iter()
+        .position(|column| column.place == table_column)?;
 
-    let first_row = || {
-        let values = table.values(key, VALUES_SEARCHED).ok()?;
-        let value = values.into_iter().find(|value| may_be_identity_number(value))?;
-        let filters = vec![Filter { column: key.clone(), comparison: Comparison::Exact, value }];
-        let request = Request::from(Query { filters, limit: 1, ..Query::default() });
-        table.run(&request).ok()?.next_batch().ok()??.places().first().copied()
-    };
-    Some(View { from, after: first_row().unwrap_or_default() as usize, ..View::of_sheet(position) })
+    let after = first_row_with_identity_number(&table, key).unwrap_or_default() as usize;
+    Some(View { after, from, ..View::of_sheet(sheet_position) })
+}
+
+fn first_row_with_identity_number(table: &TableFile, column: &str) -> Option<u32> {
+    let values = table.values(column, VALUES_SEARCHED).ok()?;
+    let value = values.into_iter().find(|value| may_be_identity_number(value))?;
+    let filters = vec![Filter { column: column.to_owned(), comparison: Comparison::Exact, value }];
+    let request = Request::from(Query { filters, limit: 1, ..Query::default() });
+    let batch = table.run(&request).ok()?.next_batch().ok().flatten()?;
+    batch.places().first().copied()
 }
 
 /// Shows the sheets, and the one in view. Reads the disk.
@@ -69,11 +76,11 @@ pub(super) fn show(form: &Form<'_>) -> Html {
             } @else {
                 (outside::show(form))
                 (column_pages(form, sheet))
-                @match grid(form, sheet) {
+                @match page_of_rows(form, sheet) {
                     Ok(grid) => (grid),
                     Err(_) => {
                         p.errors role="alert" { (form.text(msg::ROWS_UNREADABLE)) }
-                        (table(form, sheet, &html! {}))
+                        (grid_table(form, sheet, &html! {}))
                     },
                 }
             }
@@ -123,7 +130,7 @@ fn public_columns(form: &Form<'_>, position: usize, sheet: &Sheet) -> String {
         return format!("{} {}", form.text(msg::SAME_COLUMNS_AS), same.label(earlier_position));
     }
     let mut names: Vec<String> =
-        public_headers.iter().take(COLUMNS_PER_PAGE).map(|name| cut(name)).collect();
+        public_headers.iter().take(COLUMNS_PER_PAGE).map(|name| truncate(name)).collect();
     if public_headers.len() > COLUMNS_PER_PAGE {
         names.push(format!("+{}", public_headers.len() - COLUMNS_PER_PAGE));
     }
@@ -160,17 +167,19 @@ fn has_finding(form: &Form<'_>, sheet: &Sheet, column: &SheetColumn) -> bool {
     let stated = column.place.and_then(|place| form.schema()?.columns.get(place));
     let mut findings = form.file.read.contents.findings.iter();
     stated.is_some_and(|stated| {
-        findings.any(|it| Some(it.table) == sheet.table && it.column.as_ref() == Some(&stated.name))
+        findings.any(|finding| {
+            Some(finding.table) == sheet.table && finding.column.as_ref() == Some(&stated.name)
+        })
     })
 }
 
-fn grid(form: &Form<'_>, sheet: &Sheet) -> Result<Html, QueryError> {
-    let Some(stored) = form.table else { return Ok(table(form, sheet, &html! {})) };
+fn page_of_rows(form: &Form<'_>, sheet: &Sheet) -> Result<Html, QueryError> {
+    let Some(stored) = form.table else { return Ok(grid_table(form, sheet, &html! {})) };
     // A page has a budget of cells, so a wide sheet shows fewer rows.
-    let room = CELLS_MAX / sheet.shown(form.view).len().max(1);
-    let limit = room.saturating_sub(CONTROLS_AS_CELLS).clamp(ROWS_MIN, ROWS_MAX);
-    let field = form.view.filled.and_then(|place| stored.fields().get(place));
-    let query = field.map_or_default(values::filled);
+    let rows_in_budget = CELLS_MAX / sheet.shown(form.view).len().max(1);
+    let limit = rows_in_budget.saturating_sub(CONTROLS_AS_CELLS).clamp(ROWS_MIN, ROWS_MAX);
+    let filled_field = form.view.filled.and_then(|place| stored.fields().get(place));
+    let query = filled_field.map_or_default(values::rows_with_value);
     let after = form.view.after.min(stored.rows());
 
     let mut cursor = stored.run(&Request::from(Query { after, limit, ..query }))?;
@@ -179,29 +188,29 @@ fn grid(form: &Form<'_>, sheet: &Sheet) -> Result<Html, QueryError> {
     let total = cursor.total();
 
     let body =
-        batch.map_or_default(|batch| rows(form, sheet, stored, batch.table(), batch.places()));
+        batch.map_or_default(|batch| body_rows(form, sheet, stored, batch.table(), batch.places()));
     let frame = form.ui.frame;
     let page_link = |after, label| form.link(View { after, ..form.view }, &form.text(label));
 
     Ok(html! {
-        (table(form, sheet, &body))
+        (grid_table(form, sheet, &body))
         p.pages {
             @if after > limit { (page_link(0, msg::FIRST_PAGE)) }
             @if after > 0 { (page_link(after.saturating_sub(limit), PREVIOUS)) }
             span {
                 @if end > after { (number(frame, after + 1)) "–" (number(frame, end)) " " (form.text(general::OF)) " " }
                 (files::rows(frame, total as u64))
-                @if let Some(field) = field { " " (form.text(msg::WITH_VALUE_IN)) " " (cut(field.key())) }
+                @if let Some(field) = filled_field { " " (form.text(msg::WITH_VALUE_IN)) " " (truncate(field.key())) }
             }
             @if end < total { (page_link(end, NEXT)) }
             @if end + limit < total { (page_link(total - limit, msg::LAST_PAGE)) }
-            @if field.is_some() { (form.link(View { filled: None, after: 0, ..form.view }, &form.text(msg::ALL_ROWS))) }
+            @if filled_field.is_some() { (form.link(View { filled: None, after: 0, ..form.view }, &form.text(msg::ALL_ROWS))) }
         }
         @if body.source().contains("class=\"odd\"") { (reading::odd_legend(frame)) }
     })
 }
 
-fn table(form: &Form<'_>, sheet: &Sheet, body: &Html) -> Html {
+fn grid_table(form: &Form<'_>, sheet: &Sheet, body: &Html) -> Html {
     let controls = |column: &SheetColumn| {
         let place = column.place?;
         if form.is_editable() { columns::controls(form, place) } else { None }
@@ -218,18 +227,7 @@ fn table(form: &Form<'_>, sheet: &Sheet, body: &Html) -> Html {
                     tr {
                         th scope="col" { (form.text(msg::ROW_NUMBER)) }
                         @for (position, column, controls) in &shown {
-                            @let name = cut(&column.header);
-                            th class=[has_finding(form, sheet, column).then_some("finding")] scope="col" {
-                                @if form.is_editable() { label {
-                                    input type="checkbox" name=(sheets::column_tick(*position)) value=(name)
-                                        checked[column.is_ticked];
-                                    (form.text(PUBLISH)) span.hidden { " " (name) }
-                                } }
-                                @match controls {
-                                    Some(controls) => (controls.name),
-                                    None => strong { (name) },
-                                }
-                            }
+                            (column_heading(form, sheet, *position, column, controls.as_ref()))
                         }
                     }
                     @if form.is_editable() { tr.kinds {
@@ -247,14 +245,43 @@ fn table(form: &Form<'_>, sheet: &Sheet, body: &Html) -> Html {
     }
 }
 
+fn column_heading(
+    form: &Form<'_>,
+    sheet: &Sheet,
+    position: usize,
+    column: &SheetColumn,
+    controls: Option<&columns::Controls>,
+) -> Html {
+    let name = truncate(&column.header);
+    html! {
+        th class=[has_finding(form, sheet, column).then_some("finding")] scope="col" {
+            @if form.is_editable() { label {
+                input type="checkbox" name=(sheets::column_tick(position)) value=(name)
+                    checked[column.is_ticked];
+                (form.text(PUBLISH)) span.hidden { " " (name) }
+            } }
+            @match controls {
+                Some(controls) => (controls.name),
+                None => strong { (name) },
+            }
+        }
+    }
+}
+
 /// Shows rows as the file has them, each with its number in the table.
-fn rows(form: &Form<'_>, sheet: &Sheet, stored: &TableFile, batch: &Table, places: &[u32]) -> Html {
+fn body_rows(
+    form: &Form<'_>,
+    sheet: &Sheet,
+    stored: &TableFile,
+    batch: &Table,
+    places: &[u32],
+) -> Html {
     let frame = form.ui.frame;
     let columns: Vec<_> = shown_columns(form, sheet)
         .map(|(_, column)| {
             let cells = batch.columns().get(column.place?)?;
-            let read = stored.fields().get(column.place?)?.column();
-            Some((cells, read, has_finding(form, sheet, column)))
+            let typed_column = stored.fields().get(column.place?)?.column();
+            Some((cells, typed_column, has_finding(form, sheet, column)))
         })
         .collect();
 
@@ -264,17 +291,17 @@ fn rows(form: &Form<'_>, sheet: &Sheet, stored: &TableFile, batch: &Table, place
         @for (row, place) in places.iter().enumerate() { tr {
             th scope="row" { (number(frame, *place as usize + 1)) }
             @for column in &columns {
-                @if let Some((cells, read, has_finding)) = column {
+                @if let Some((cells, typed_column, has_finding)) = column {
                     @let value = cells.value(row);
-                    td class=[(read.kind() == Kind::Number).then_some("amount")] {
+                    td class=[(typed_column.kind() == Kind::Number).then_some("amount")] {
                         @if *has_finding && may_be_identity_number(value) {
                             mark.finding id=[first_mark.take()] {
                                 (value) span.hidden { " (" (form.text(msg::IDENTITY_NUMBER)) ")" }
                             }
-                        } @else if read.kind() == Kind::Geometry {
-                            (cut(value))
+                        } @else if typed_column.kind() == Kind::Geometry {
+                            (truncate(value))
                         } @else {
-                            (reading::cell(frame, value, read.is_odd(value)))
+                            (reading::cell(frame, value, typed_column.is_odd(value)))
                         }
                     }
                 } @else {

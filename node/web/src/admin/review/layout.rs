@@ -11,12 +11,12 @@ use super::edits::Effect;
 use super::form::Form;
 use super::{coordinates, range};
 use crate::admin::auth::Fields;
-use crate::admin::field::Line;
+use crate::admin::field::Input;
 use crate::admin::waiting::{WaitingFile, layout_only};
 use crate::components::text::shorten;
 use crate::i18n::redaction::LAYOUT_FIXED;
 use crate::i18n::{general, review as msg};
-use crate::public::table::cut;
+use crate::public::table::truncate;
 
 /// The encodings that are offered, by their labels in a dialect.
 const ENCODINGS: [(&str, Words); 8] = [
@@ -53,9 +53,9 @@ pub(super) fn panel(form: &Form<'_>) -> Html {
         (main_table(form))
         @if form.file.read.redacted().is_some() { p.quiet { (form.text(LAYOUT_FIXED)) } } @else {
             p.hint { (form.text(msg::LAYOUT_HINT)) }
-            (letters(form, &schema.dialect))
+            (encoding_and_delimiter_fields(form, &schema.dialect))
             (range::field(form, &schema.dialect))
-            (rows(form, &schema.dialect))
+            (row_fields(form, &schema.dialect))
         }
         (coordinates::field(form, schema))
         p { (super::button(form.ui, "plain", "start-over", &form.text(msg::START_OVER))) }
@@ -70,7 +70,7 @@ pub(super) fn apply(
     fields: &Fields,
     effect: &mut Effect,
 ) {
-    set_letters(schema, read, fields);
+    set_encoding_and_delimiter(schema, read, fields);
     range::apply(schema, read, fields, effect);
     set_rows(schema, read, table, fields);
 }
@@ -81,21 +81,21 @@ fn main_table(form: &Form<'_>) -> Html {
     let tables: Vec<_> = sheets
         .filter_map(|(at, sheet)| Some((sheet.table?.to_string(), sheet.label(at))))
         .collect();
-    html! { @if tables.len() > 1 { (form.select(Line::new("table", msg::MAIN_TABLE, "0"), &tables)) } }
+    html! { @if tables.len() > 1 { (form.select(Input::new("table", msg::MAIN_TABLE, "0"), &tables)) } }
 }
 
 /// Returns the schema of the table that is chosen as the main one, unless it is that already.
 pub(super) fn chosen_main(file: &WaitingFile, fields: &Fields) -> Option<TableSchema> {
-    let index = fields.one("table").parse().ok().filter(|index: &usize| *index > 0)?;
+    let index = fields.value("table").parse().ok().filter(|index: &usize| *index > 0)?;
     file.schemas.get(index).map(|schema| file.stated_part(schema))
 }
 
 /// The fields for the encoding and the delimiter of a text file.
-fn letters(form: &Form<'_>, dialect: &Dialect) -> Html {
+fn encoding_and_delimiter_fields(form: &Form<'_>, dialect: &Dialect) -> Html {
     if dialect.encoding.is_none() && dialect.delimiter.is_none() {
         return html! {};
     }
-    let list = |line: Line<'_>, choices: &[(&str, Words)]| {
+    let select_with_current = |line: Input<'_>, choices: &[(&str, Words)]| {
         let is_listed = choices.iter().any(|(value, _)| *value == line.value);
         let unlisted = (!is_listed).then_some((line.value, msg::AS_NOW));
         let options =
@@ -105,21 +105,21 @@ fn letters(form: &Form<'_>, dialect: &Dialect) -> Html {
     let delimiter = DELIMITERS.iter().find(|(_, mark, _)| Some(*mark) == dialect.delimiter);
     html! {
         @if let Some(encoding) = &dialect.encoding {
-            (list(Line::new("encoding", msg::ENCODING, encoding).hint(msg::ENCODING_HINT), &ENCODINGS))
+            (select_with_current(Input::new("encoding", msg::ENCODING, encoding).hint(msg::ENCODING_HINT), &ENCODINGS))
         }
         @if dialect.delimiter.is_some() {
-            @let line = Line::new("delimiter", msg::DELIMITER, delimiter.map_or("", |(name, ..)| name));
-            (list(line, &DELIMITERS.map(|(name, _, label)| (name, label))))
+            @let line = Input::new("delimiter", msg::DELIMITER, delimiter.map_or("", |(name, ..)| name));
+            (select_with_current(line, &DELIMITERS.map(|(name, _, label)| (name, label))))
         }
     }
 }
 
 /// States the encoding and the delimiter.
-fn set_letters(schema: &mut TableSchema, read: &Dialect, fields: &Fields) {
-    let chosen_encoding = ENCODINGS.iter().find(|(label, _)| *label == fields.one("encoding"));
+fn set_encoding_and_delimiter(schema: &mut TableSchema, read: &Dialect, fields: &Fields) {
+    let chosen_encoding = ENCODINGS.iter().find(|(label, _)| *label == fields.value("encoding"));
     let encoding =
         chosen_encoding.map(|(label, _)| (*label).to_owned()).or_else(|| read.encoding.clone());
-    let chosen_delimiter = DELIMITERS.iter().find(|(name, ..)| *name == fields.one("delimiter"));
+    let chosen_delimiter = DELIMITERS.iter().find(|(name, ..)| *name == fields.value("delimiter"));
     let delimiter = chosen_delimiter.map(|(_, mark, _)| *mark).or(read.delimiter);
 
     if delimiter != read.delimiter {
@@ -147,15 +147,18 @@ struct RowChoices {
 impl RowChoices {
     fn from_dialect(dialect: &Dialect, head: &[HeadRow]) -> Self {
         let header = dialect.header_rows.as_deref().unwrap_or_default();
-        let above = header.last().copied().max(dialect.unit_row).unwrap_or_default();
+        let last_heading_row = header.last().copied().max(dialect.unit_row).unwrap_or_default();
         // The first row of data counts as a choice only if it skips rows below the header and
         // units.
-        let next = head.iter().map(|row| row.number).find(|number| *number > above);
+        let row_after_heading =
+            head.iter().map(|row| row.number).find(|number| *number > last_heading_row);
         Self {
             header: header.first().copied(),
             header_end: if header.len() > 1 { header.last().copied() } else { None },
             units: dialect.unit_row,
-            first: dialect.first_row.filter(|first| next.is_none_or(|next| *first > next)),
+            first: dialect.first_row.filter(|first| {
+                row_after_heading.is_none_or(|row_after_heading| *first > row_after_heading)
+            }),
             footer: dialect.footer_rows,
         }
     }
@@ -163,16 +166,16 @@ impl RowChoices {
     /// Reads the answers. If the header has moved, rows that were chosen for the old header and
     /// left untouched no longer apply.
     fn from_fields(fields: &Fields, before: Self) -> Self {
-        let number = |name| fields.one(name).trim().parse().ok();
+        let number = |name| fields.value(name).trim().parse().ok();
         let header = number("header");
-        let below = |name, old: Option<usize>| {
+        let unless_stale = |name, old: Option<usize>| {
             number(name).filter(|new| header == before.header || Some(*new) != old)
         };
         Self {
             header,
-            header_end: below("header_end", before.header_end),
-            units: below("units", before.units),
-            first: below("first", before.first),
+            header_end: unless_stale("header_end", before.header_end),
+            units: unless_stale("units", before.units),
+            first: unless_stale("first", before.first),
             footer: number("footer"),
         }
     }
@@ -185,29 +188,30 @@ impl RowChoices {
 }
 
 /// The fields for the header, the units, the first row of data and the notes below.
-fn rows(form: &Form<'_>, dialect: &Dialect) -> Html {
+fn row_fields(form: &Form<'_>, dialect: &Dialect) -> Html {
     let table = form.table.filter(|table| !table.outline().head().is_empty());
     let Some(table) = table else { return html! {} };
     let head = table.outline().head();
     let chosen = RowChoices::from_dialect(dialect, head);
 
-    let text = |number: Option<usize>| number.map_or_default(|number| number.to_string());
-    let list = |name, label, value, none: Words, prefix: Words| {
+    let number_text = |number: Option<usize>| number.map_or_default(|number| number.to_string());
+    let row_select = |name, label, value, no_row: Words, prefix: Words| {
         let row = |row: &HeadRow| (row.number.to_string(), row_label(form.text(prefix), row));
-        let none = (String::new(), form.text(none).to_owned());
-        let choices: Vec<_> = [none].into_iter().chain(head.iter().map(row)).collect();
-        form.select(Line::new(name, label, &text(value)), &choices)
+        let no_row = (String::new(), form.text(no_row).to_owned());
+        let choices: Vec<_> = [no_row].into_iter().chain(head.iter().map(row)).collect();
+        form.select(Input::new(name, label, &number_text(value)), &choices)
     };
 
     let last_row = table.last_row().unwrap_or_default();
-    let last: Vec<String> = last_row.iter().take(LAST_ROW_CELLS).map(|cell| cut(cell)).collect();
-    let footer = text(chosen.footer);
+    let last: Vec<String> =
+        last_row.iter().take(LAST_ROW_CELLS).map(|cell| truncate(cell)).collect();
+    let footer = number_text(chosen.footer);
     html! {
-        (list("header", msg::HEADER_ROW, chosen.header, msg::NO_HEADER, general::ROW_HEADING))
-        (list("header_end", msg::HEADER_END, chosen.header_end, msg::NO, msg::UP_TO_ROW))
-        (list("units", msg::UNIT_ROW, chosen.units, msg::NO_UNIT_ROW, general::ROW_HEADING))
-        (list("first", msg::FIRST_ROW, chosen.first, msg::NEXT_ROW, general::ROW_HEADING))
-        (form.fields().line(Line::new("footer", msg::FOOTER_ROWS, &footer).hint(msg::FOOTER_HINT).kind("numeric")))
+        (row_select("header", msg::HEADER_ROW, chosen.header, msg::NO_HEADER, general::ROW_HEADING))
+        (row_select("header_end", msg::HEADER_END, chosen.header_end, msg::NO, msg::UP_TO_ROW))
+        (row_select("units", msg::UNIT_ROW, chosen.units, msg::NO_UNIT_ROW, general::ROW_HEADING))
+        (row_select("first", msg::FIRST_ROW, chosen.first, msg::NEXT_ROW, general::ROW_HEADING))
+        (form.fields().input(Input::new("footer", msg::FOOTER_ROWS, &footer).hint(msg::FOOTER_HINT).kind("numeric")))
         p.hint { (form.text(msg::LAST_ROW)) " " (last.join(" · ")) }
     }
 }
@@ -227,16 +231,19 @@ fn set_rows(schema: &mut TableSchema, read: &Dialect, table: Option<&TableFile>,
         return;
     }
 
-    if (RowChoices { footer: before.footer, first: before.first, ..chosen }) == before {
+    let is_same_header = chosen.header == before.header && chosen.header_end == before.header_end;
+    // With the same header and units, the table keeps its columns and only gets other rows.
+    if is_same_header && chosen.units == before.units {
         infer_texts_again(schema);
     } else {
         *schema = layout_only(&schema.source, schema.dialect.clone());
     }
 
     let dialect = &mut schema.dialect;
-    let is_same_header = (chosen.header, chosen.header_end) == (before.header, before.header_end);
-    let same = if is_same_header { read.header_rows.clone() } else { None };
-    dialect.header_rows = Some(same.unwrap_or_else(|| chosen.header_rows(head)));
+    dialect.header_rows = match &read.header_rows {
+        Some(rows) if is_same_header => Some(rows.clone()),
+        _ => Some(chosen.header_rows(head)),
+    };
     dialect.unit_row = chosen.units;
     dialect.first_row = chosen.first;
     dialect.footer_rows = chosen.footer;

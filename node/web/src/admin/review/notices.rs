@@ -14,7 +14,7 @@ use crate::admin::series_rules;
 use crate::admin::waiting::{WaitingFile, is_misfit};
 use crate::i18n::{files as words, reading as changed, redaction as rules, review as msg};
 use crate::public::dataset::{changes, reading};
-use crate::public::table::cut;
+use crate::public::table::truncate;
 
 /// How many privacy findings, and how many warnings about the file, are listed.
 const LISTED: usize = 20;
@@ -50,14 +50,14 @@ pub(super) fn findings(form: &Form<'_>) -> Html {
                 div role="alert" {
                     h2 { (form.text(words::LOOK_FIRST)) }
                     ul {
-                        @for (number, found) in file.read.contents.findings.iter().enumerate().take(LISTED) { li {
-                            (in_language(&found.message, language)) " "
-                            @if found.column.is_some() {
+                        @for (number, finding) in file.read.contents.findings.iter().enumerate().take(LISTED) { li {
+                            (in_language(&finding.message, language)) " "
+                            @if finding.column.is_some() {
                                 (button(form.ui, "plain", &format!("{FINDING}{number}"), &html! {
                                     (form.text(msg::SHOW_IN_TABLE)) span.hidden { " (" (number + 1) ")" }
                                 }))
                             } @else {
-                                (in_language(&found.remedy, language))
+                                (in_language(&finding.remedy, language))
                             }
                         } }
                         @for concern in &file.concerns { li { (in_language(&concern.message, language)) } }
@@ -149,16 +149,16 @@ pub(super) fn changed_rows(form: &Form<'_>) -> Html {
 }
 
 /// Asks the publisher to confirm the privacy findings, and explains the effect of publishing.
-pub(super) fn consent(form: &Form<'_>, is_unsaid: bool) -> Html {
+pub(super) fn consent(form: &Form<'_>, is_answer_missing: bool) -> Html {
     let file = form.file;
     html! {
         @if file.has_findings() {
-            @if is_unsaid { p.error #anyway-error { "⚠ " (form.text(words::YES_NEEDED)) } }
+            @if is_answer_missing { p.error #anyway-error { "⚠ " (form.text(words::YES_NEEDED)) } }
             div.choice {
                 input #anyway type="checkbox" name="anyway" value="yes"
                     checked[file.unapplied.sent("anyway").is_some()]
-                    aria-invalid=[is_unsaid.then_some("true")]
-                    aria-describedby=[is_unsaid.then_some("anyway-error")];
+                    aria-invalid=[is_answer_missing.then_some("true")]
+                    aria-describedby=[is_answer_missing.then_some("anyway-error")];
                 div {
                     label for="anyway" { (form.text(words::PUBLISH_ANYWAY)) } " "
                     a href="#findings" { (form.text(msg::READ_FINDINGS)) }
@@ -174,10 +174,10 @@ pub(super) fn consent(form: &Form<'_>, is_unsaid: bool) -> Html {
 pub(super) fn still_public(file: &WaitingFile, files: &[DataFile]) -> Vec<(String, String)> {
     let replaced = file.placement.replaced();
     let dropped = file.rules().iter().filter(|rule| rule.action == Action::DropColumns);
-    let others = |rule: &Rule| {
+    let with_other_files = |rule: &Rule| {
         let mut names = series_rules::files_that_show(files, rule);
         names.retain(|name| *name != file.name() && Some(*name) != replaced.as_deref());
-        (!names.is_empty()).then(|| (rule.columns.join(", "), cut(&names.join(", "))))
+        (!names.is_empty()).then(|| (rule.columns.join(", "), truncate(&names.join(", "))))
     };
-    dropped.filter_map(others).collect()
+    dropped.filter_map(with_other_files).collect()
 }

@@ -49,14 +49,21 @@ pub(super) fn show(form: &Form<'_>) -> Html {
     // The reader shortens long lines, and counts the lines after the first. A file that the node has
     // written has nothing else.
     let is_original = form.file.read.redacted().is_none() && form.file.upload().is_some();
-    let is_count = |line: &str| line.ends_with(" more lines.");
-    let has_more = is_original && texts.iter().any(|line| is_count(line) || line.ends_with('…'));
+    let is_line_count = |line: &str| line.ends_with(" more lines.");
+    let has_more =
+        is_original && texts.iter().any(|line| is_line_count(line) || line.ends_with('…'));
     let has_properties = is_original && is_workbook(form.file.name());
-    texts.retain(|line| !is_count(line));
+    texts.retain(|line| !is_line_count(line));
     texts.extend(range.iter().flat_map(|range| cells_beside(table, range)));
 
+    let has_outside_content = !texts.is_empty() || range.is_some() || has_properties;
+    if is_ticked && !has_outside_content {
+        return html! {};
+    }
+
+    let may_have_unseen_content = has_more || range.is_some();
     html! {
-        @if !is_ticked || !texts.is_empty() || range.is_some() || has_properties { div.outside.warning[has_more || range.is_some()] {
+        div.outside.warning[may_have_unseen_content] {
             @if form.is_editable() {
                 input type="hidden" name=(HAS_TICK) value="yes";
                 label {
@@ -75,7 +82,7 @@ pub(super) fn show(form: &Form<'_>) -> Html {
                     " … " (form.text(msg::BESIDE_RANGE).replace("{}", &range.to_string()))
                 }
             }
-        } }
+        }
     }
 }
 

@@ -11,13 +11,13 @@ use maud::{Html, html};
 use super::form::Form;
 use super::saving::VIEW_FIELD;
 use super::view::{Panel, View};
-use super::{PATH, chart, columns, ended, find, grid, hidden_fields, layout, notices};
+use super::{PATH, chart, columns, find, grid, hidden_fields, layout, notices, redirect_after_end};
 use super::{redaction, sheets, sums, values};
 use crate::admin::auth::SignedIn;
 use crate::admin::dataset::{self, Caution};
 use crate::admin::dataset_form::{self, FormView};
 use crate::admin::draft::{Outcome, SavedDraft, find_draft};
-use crate::admin::files::{self, Chosen};
+use crate::admin::files::{self, UploadTarget};
 use crate::admin::joining::Following;
 use crate::admin::waiting::WaitingFile;
 use crate::admin::{AdminUi, jobs, placement, unpublished, updating};
@@ -27,7 +27,7 @@ use crate::page::PageResult;
 use crate::public::dataset::{files::rows, reading, size};
 
 /// The parameters of a request for the page.
-struct Asked {
+struct ReviewRequest {
     view: View,
     /// The result of the last button.
     done: String,
@@ -55,12 +55,13 @@ struct Parts {
 pub(in crate::admin) async fn show(app: App, signed: SignedIn) -> PageResult {
     let dataset = signed.param("dataset");
     let draft = signed.param("draft");
-    let target = Chosen::from_fields(&dataset, &draft);
-    let file = find(&app, &signed, target).ok_or_else(|| ended(&app, &signed, target))?;
+    let target = UploadTarget::from_fields(&dataset, &draft);
+    let file =
+        find(&app, &signed, target).ok_or_else(|| redirect_after_end(&app, &signed, target))?;
     let following = Following::load(&app, &signed, target, &file).await?;
     let saved = find_draft(&app, &signed, &draft);
 
-    let asked = Asked {
+    let request = ReviewRequest {
         view: View::parse(&signed.request.query),
         done: signed.param("done"),
         is_checked: !signed.param("check").is_empty(),
@@ -68,17 +69,17 @@ pub(in crate::admin) async fn show(app: App, signed: SignedIn) -> PageResult {
     };
 
     let node = app.clone();
-    let make = move |index: &Index, ui: &AdminUi<'_>| {
+    let render = move |index: &Index, ui: &AdminUi<'_>| {
         let parts = match &saved {
-            Some(saved) => new_dataset(&node, index, ui, saved, &asked)?,
-            None => update(&node, index, ui, &dataset, &file, &asked)?,
+            Some(saved) => new_dataset_parts(&node, index, ui, saved, &request)?,
+            None => update_parts(&node, index, ui, &dataset, &file, &request)?,
         };
 
         let sheets = sheets::all(&file);
-        let view = if asked.view.sheet < sheets.len() { asked.view } else { View::default() };
-        let open = |table| file.read.table_file(table).ok().flatten();
-        let table = sheets.get(view.sheet).and_then(|sheet| open(sheet.table?));
-        let main = open(0);
+        let view = if request.view.sheet < sheets.len() { request.view } else { View::default() };
+        let open_table = |table| file.read.table_file(table).ok().flatten();
+        let table = sheets.get(view.sheet).and_then(|sheet| open_table(sheet.table?));
+        let main = open_table(0);
         let form = Form {
             ui,
             file: &file,
@@ -87,27 +88,33 @@ pub(in crate::admin) async fn show(app: App, signed: SignedIn) -> PageResult {
             table: table.as_ref(),
             main: main.as_ref(),
         };
-        Ok(page(&form, Chosen::from_fields(&dataset, &draft), &parts, &following, &asked.done))
+        Ok(page(
+            &form,
+            UploadTarget::from_fields(&dataset, &draft),
+            &parts,
+            &following,
+            &request.done,
+        ))
     };
-    Ok(Box::pin(signed.show(app, make)).await)
+    Ok(Box::pin(signed.show(app, render)).await)
 }
 
 /// Returns the parts that describe a new dataset. Reads the disk.
-fn new_dataset(
+fn new_dataset_parts(
     app: &App,
     index: &Index,
     ui: &AdminUi<'_>,
     saved: &SavedDraft,
-    asked: &Asked,
+    request: &ReviewRequest,
 ) -> Result<Parts, ApiError> {
     let (faults, cautions) = match saved.outcome(index, ui.language())? {
-        Outcome::Made(description, _) => (Vec::new(), Caution::all(&description, ui.language())),
-        Outcome::Faults(faults) if asked.is_checked => (faults, Vec::new()),
-        Outcome::Faults(_) | Outcome::Moved => (Vec::new(), Vec::new()),
+        Outcome::Valid(description, _) => (Vec::new(), Caution::all(&description, ui.language())),
+        Outcome::Faults(faults) if request.is_checked => (faults, Vec::new()),
+        Outcome::Faults(_) | Outcome::Stale => (Vec::new(), Vec::new()),
     };
 
     let files = saved.files(index)?;
-    let view = FormView::new(saved, &faults, &asked.linked, &files);
+    let view = FormView::new(saved, &faults, &request.linked, &files);
     let upload = saved.file.as_ref().and_then(WaitingFile::upload);
     let is_expired = upload.is_some_and(|upload| app.publisher.uploads().arrived(upload).is_err());
 
@@ -135,17 +142,17 @@ fn new_dataset(
 }
 
 /// Returns the parts that place a file in a published dataset. Reads the disk.
-fn update(
+fn update_parts(
     app: &App,
     index: &Index,
     ui: &AdminUi<'_>,
     dataset: &str,
     file: &WaitingFile,
-    asked: &Asked,
+    request: &ReviewRequest,
 ) -> Result<Parts, ApiError> {
     let view = index.dataset(&dataset.parse::<DatasetName>()?)?;
     let (title, lang) = ui.frame.title(&view.summary.title);
-    let replaced = file.upload().and(file.placement.replaced());
+    let replaced = if file.upload().is_some() { file.placement.replaced() } else { None };
     let job_notice = replaced.and_then(|name| {
         updating::job_notice(app.jobs().ok().as_ref(), file, view.summary.id, &name)
     });
@@ -154,7 +161,7 @@ fn update(
     let above = html! {
         div.placement {
             p { strong lang=[lang] { (title) } }
-            (placement::question(ui, &others, file, asked.done == "unanswered"))
+            (placement::question(ui, &others, file, request.done == "unanswered"))
             (super::scope::question(ui, &index.file_groups(&view)?, file))
             @if let Some(notice) = job_notice { p { strong { (ui.text(notice)) } } }
         }
@@ -167,7 +174,7 @@ fn update(
 
 fn page(
     form: &Form<'_>,
-    target: Chosen<'_>,
+    target: UploadTarget<'_>,
     parts: &Parts,
     following: &Following,
     done: &str,
@@ -175,8 +182,8 @@ fn page(
     let Form { ui, file, .. } = *form;
     let title = format!("{} {}", ui.text(msg::REVIEW_OF), file.name());
     let action = match target {
-        Chosen::Draft(_) => dataset::PUBLISH_PATH,
-        Chosen::Dataset(_) => files::PUBLISH_PATH,
+        UploadTarget::Draft(_) => dataset::PUBLISH_PATH,
+        UploadTarget::Dataset(_) => files::PUBLISH_PATH,
     };
 
     let main = html! {
@@ -211,7 +218,7 @@ fn page(
     };
 
     let prefix = if parts.has_faults { ui.text(describing::FAULTS_TITLE) } else { "" };
-    ui.around(&format!("{prefix}{title}"), "/share/datasets", &main)
+    ui.in_layout(&format!("{prefix}{title}"), "/share/datasets", &main)
 }
 
 fn lead(form: &Form<'_>) -> Words {
@@ -267,7 +274,7 @@ fn tools(form: &Form<'_>) -> Html {
 }
 
 /// Shows the buttons that publish the file or cancel.
-fn last_step(form: &Form<'_>, target: Chosen<'_>, parts: &Parts, done: &str) -> Html {
+fn last_step(form: &Form<'_>, target: UploadTarget<'_>, parts: &Parts, done: &str) -> Html {
     let Form { ui, file, .. } = *form;
     let can_publish = form.is_editable() && !file.is_misfit() && !parts.is_restricted;
     html! {
@@ -281,7 +288,7 @@ fn last_step(form: &Form<'_>, target: Chosen<'_>, parts: &Parts, done: &str) -> 
                     button.button name="without_file" value="yes" { (ui.text(words::PUBLISH_WITHOUT_FILE)) }
                     (form.button("show", msg::SHOW_RESULT))
                 }
-                @if let (Chosen::Draft(_), Some(upload)) = (target, file.upload()) {
+                @if let (UploadTarget::Draft(_), Some(upload)) = (target, file.upload()) {
                     (super::button(ui, "plain", "other-file", &ui.text(words::CHOOSE_OTHER)))
                     button.plain #cancel formaction=(ui.path(unpublished::DISCARD_PATH)) name="upload" value=(upload) {
                         (ui.text(admin::CANCEL))

@@ -8,7 +8,7 @@ use super::edits::Effect;
 use super::form::Form;
 use super::layout::infer_texts_again;
 use crate::admin::auth::Fields;
-use crate::admin::field::Line;
+use crate::admin::field::Input;
 use crate::admin::waiting::layout_only;
 use crate::i18n::{general, review as msg};
 
@@ -24,7 +24,7 @@ pub(super) fn field(form: &Form<'_>, dialect: &Dialect) -> Html {
     html! {
         p.hint.pick hidden { (form.text(msg::PICK_CORNERS)) }
         (grid(form, head, CellRange::parse(range).as_ref()))
-        (form.fields().line(Line::new("range", msg::RANGE, form.typed("range", range)).hint(msg::RANGE_HINT)))
+        (form.fields().input(Input::new("range", msg::RANGE, form.typed("range", range)).hint(msg::RANGE_HINT)))
     }
 }
 
@@ -69,8 +69,9 @@ pub(super) fn apply(
 
     // Without its last row number, "A3:F20" is "A3:F". If that part is unchanged, the header is
     // too, and the columns keep their settings.
-    let top = |range: Option<&str>| Some(range?.trim_end_matches(char::is_numeric).to_owned());
-    if top(range.as_deref()) == top(read.range.as_deref()) {
+    let without_last_row =
+        |range: Option<&str>| Some(range?.trim_end_matches(char::is_numeric).to_owned());
+    if without_last_row(range.as_deref()) == without_last_row(read.range.as_deref()) {
         infer_texts_again(schema);
         schema.dialect.range = range;
         schema.dialect.label_below_range = None;

@@ -13,11 +13,11 @@ use super::edits::Effect;
 use super::form::{Form, button};
 use super::sheets;
 use crate::admin::auth::Fields;
-use crate::admin::field::Line;
+use crate::admin::field::Input;
 use crate::admin::waiting::WaitingFile;
 use crate::i18n::redaction as msg;
 use crate::public::dataset::files::rows;
-use crate::public::table::cut;
+use crate::public::table::truncate;
 
 /// The outcomes of an incomplete rule, of too many rules, and of publishing with ticks in the offer
 /// that have not been applied.
@@ -82,8 +82,8 @@ pub(super) fn rules(form: &Form<'_>) -> Html {
             ul.own { @for (index, rule) in file.rules().iter().enumerate() { li {
                 div {
                     (in_language(&rule.describe(), frame.language))
-                    @if let Some(count) = redacted.and_then(|redacted| *redacted.report.rows.get(index)?) {
-                        " " span.tag { (rows(frame, count as u64)) }
+                    @if let Some(redacted) = redacted && let Some(Some(count)) = redacted.report.rows.get(index) {
+                        " " span.tag { (rows(frame, *count as u64)) }
                     }
                 }
                 (button(form.ui, "plain", &format!("{REMOVE}{index}"), &html! {
@@ -125,7 +125,7 @@ pub(super) fn has_identity_numbers(file: &WaitingFile) -> bool {
 
 /// Returns the columns that the offer starts with: those that are masked, and those that seem to
 /// identify a person.
-fn suggested(file: &WaitingFile) -> Vec<String> {
+fn suggested_columns(file: &WaitingFile) -> Vec<String> {
     let masks = file.rules().iter().filter(|rule| masks_persons(rule));
     let mut names: Vec<String> = masks.flat_map(|rule| rule.columns.clone()).collect();
     names.extend(suggested_mask(&file.schemas, &file.read.contents.findings));
@@ -140,14 +140,14 @@ fn has_name(list: &[String], name: &str) -> bool {
 /// Returns whether the publisher has ticked further columns in the offer, and not yet chosen what
 /// should happen to them.
 pub(super) fn is_offer_pending(file: &WaitingFile) -> bool {
-    let suggested = suggested(file);
+    let suggested = suggested_columns(file);
     let is_shown = has_identity_numbers(file) || file.rules().iter().any(masks_persons);
-    let is_open = |name: &String| {
+    let is_undecided = |name: &String| {
         let is_dropped =
             |rule: &Rule| rule.action == Action::DropColumns && rule.names_column(name);
         !has_name(&suggested, name) && !file.rules().iter().any(is_dropped)
     };
-    is_shown && file.unapplied.all(PERSONAL).iter().any(is_open)
+    is_shown && file.unapplied.all(PERSONAL).iter().any(is_undecided)
 }
 
 /// Returns whether a table lists organisations by their numbers, so that only its sole traders need
@@ -162,8 +162,8 @@ fn lists_sole_traders(file: &WaitingFile) -> bool {
 /// offers to mask them in the rows about persons. Reads the disk.
 pub(super) fn offer(form: &Form<'_>) -> Html {
     let file = form.file;
-    let typed = file.unapplied.sent(HAS_OFFER).map(|_| file.unapplied.all(PERSONAL));
-    let chosen = typed.unwrap_or_else(|| suggested(file));
+    let was_sent = file.unapplied.sent(HAS_OFFER).is_some();
+    let chosen = if was_sent { file.unapplied.all(PERSONAL) } else { suggested_columns(file) };
     let may_mask = file.rules().iter().any(masks_persons) || lists_sole_traders(file);
     let choice = |action, label, hint| {
         html! { div { (form.button(action, label)) p.hint { (form.text(hint)) } } }
@@ -190,7 +190,7 @@ fn checkboxes(form: &Form<'_>, field: &str, legend: Words, chosen: &[String]) ->
         fieldset.names {
             legend { (form.text(legend)) }
             @for name in names.iter().chain(lacking) {
-                label { input type="checkbox" name=(field) value=(name) checked[has_name(chosen, name)]; (cut(name)) }
+                label { input type="checkbox" name=(field) value=(name) checked[has_name(chosen, name)]; (truncate(name)) }
             }
         }
     }
@@ -201,7 +201,7 @@ pub(super) fn panel(form: &Form<'_>) -> Html {
     let file = form.file;
     let fields = form.fields();
     let names = column_names(file);
-    let columns: Vec<_> = names.iter().map(|name| (name.clone(), cut(name))).collect();
+    let columns: Vec<_> = names.iter().map(|name| (name.clone(), truncate(name))).collect();
     let comparisons = COMPARISONS.map(|(suffix, comparison)| {
         (suffix.to_owned(), in_language(&Rule::comparison_words(comparison), form.ui.language()))
     });
@@ -215,9 +215,9 @@ pub(super) fn panel(form: &Form<'_>) -> Html {
 
     form.panel(form.text(msg::FILTER), "show", &html! {
         div.pair {
-            (form.select(Line::new("column", msg::COLUMN, form.typed("column", first)), &columns))
-            (form.select(Line::new("comparison", msg::COMPARISON, form.typed("comparison", "")), &comparisons))
-            (fields.line(Line::new("value", msg::VALUE, form.typed("value", ""))))
+            (form.select(Input::new("column", msg::COLUMN, form.typed("column", first)), &columns))
+            (form.select(Input::new("comparison", msg::COMPARISON, form.typed("comparison", "")), &comparisons))
+            (fields.input(Input::new("value", msg::VALUE, form.typed("value", ""))))
         }
         (fields.radios("effect", msg::EFFECT, None, form.typed("effect", ""), &effects))
         div.masked { (checkboxes(form, "masked", msg::MASKED_COLUMNS, &file.unapplied.all("masked"))) }
@@ -230,7 +230,7 @@ pub(super) fn panel(form: &Form<'_>) -> Html {
 
 /// Removes the rule whose button was pressed.
 pub(super) fn remove(rules: &mut Vec<Rule>, fields: &Fields) {
-    let index = fields.one("do").strip_prefix(REMOVE).and_then(|index| index.parse().ok());
+    let index = fields.value("do").strip_prefix(REMOVE).and_then(|index| index.parse().ok());
     if let Some(index) = index.filter(|index| *index < rules.len()) {
         rules.remove(index);
     }
@@ -243,46 +243,62 @@ pub(super) fn apply(
     fields: &Fields,
     effect: &mut Effect,
 ) {
-    let is_valid = |rules: &[Rule]| Redaction::default().add(rules).is_ok();
-    // The offer leaves out or masks the columns that were ticked as personal data.
-    let personal = fields.all(PERSONAL);
-    match fields.one("do") {
-        LEAVE_OUT | MASK_PERSONS if personal.is_empty() => {
+    apply_offer(rules, file, fields, effect);
+    add_row_rule(rules, fields, effect);
+
+    if !are_valid(rules) {
+        *rules = file.rules().to_vec();
+        effect.refuse(TOO_MANY, &RULE_FIELDS);
+    }
+}
+
+fn are_valid(rules: &[Rule]) -> bool {
+    Redaction::default().add(rules).is_ok()
+}
+
+/// Leaves out or masks the columns that were ticked as personal data.
+fn apply_offer(rules: &mut Vec<Rule>, file: &WaitingFile, fields: &Fields, effect: &mut Effect) {
+    let personal_columns = fields.all(PERSONAL);
+    match fields.value("do") {
+        LEAVE_OUT | MASK_PERSONS if personal_columns.is_empty() => {
             effect.refuse(INVALID, &[HAS_OFFER]);
         }
         LEAVE_OUT => {
-            rules.retain(|rule| !(masks_persons(rule) && file.is_unredactable()));
-            for name in &personal {
+            if file.is_unredactable() {
+                rules.retain(|rule| !masks_persons(rule));
+            }
+            for name in &personal_columns {
                 sheets::leave_out(rules, name);
             }
         }
         MASK_PERSONS => {
             rules.retain(|rule| !masks_persons(rule));
-            rules.insert(0, Rule::new(Action::Mask, personal));
+            rules.insert(0, Rule::new(Action::Mask, personal_columns));
         }
         _ => effect.keep(&[HAS_OFFER, PERSONAL]),
     }
+}
 
-    // A partly filled rule is refused, so that it is never silently ignored.
+/// Adds the rule in the panel, if any of its fields is filled in.
+fn add_row_rule(rules: &mut Vec<Rule>, fields: &Fields, effect: &mut Effect) {
     let masked = fields.all("masked");
-    let is_begun = fields.sent("effect").is_some() || !fields.one("value").trim().is_empty();
-    if is_begun || !masked.is_empty() {
-        let rule = match fields.one("effect") {
-            "mask" => Some(Rule::new(Action::Mask, masked)),
-            "drop" => Some(Rule::new(Action::DropRows, Vec::new())),
-            _ => None,
-        };
-        let condition = [fields.one("column"), fields.one("comparison")].concat();
-        let rule = rule.map(|rule| rule.with_condition(&condition, fields.one("value")));
-        match rule.filter(|rule| is_valid(core::slice::from_ref(rule))) {
-            Some(rule) => rules.push(rule),
-            None => effect.refuse(INVALID, &RULE_FIELDS),
-        }
-        effect.needs_look = true;
+    let is_begun = fields.sent("effect").is_some()
+        || !fields.value("value").trim().is_empty()
+        || !masked.is_empty();
+    if !is_begun {
+        return;
     }
 
-    if !is_valid(rules) {
-        *rules = file.rules().to_vec();
-        effect.refuse(TOO_MANY, &RULE_FIELDS);
+    let rule = match fields.value("effect") {
+        "mask" => Some(Rule::new(Action::Mask, masked)),
+        "drop" => Some(Rule::new(Action::DropRows, Vec::new())),
+        _ => None,
+    };
+    let condition = [fields.value("column"), fields.value("comparison")].concat();
+    match rule.map(|rule| rule.with_condition(&condition, fields.value("value"))) {
+        Some(rule) if are_valid(core::slice::from_ref(&rule)) => rules.push(rule),
+        // A partly filled rule is refused, so that it is never silently ignored.
+        _ => effect.refuse(INVALID, &RULE_FIELDS),
     }
+    effect.needs_look = true;
 }

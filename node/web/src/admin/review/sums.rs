@@ -14,7 +14,7 @@ use crate::public::dataset::reading;
 const SETTLED_IN_REVIEW: [WarningCode; 2] =
     [WarningCode::IncludesTotals, WarningCode::SumUnconfirmed];
 
-fn of_first_measure(table: &TableFile) -> Result<Vec<Warning>, QueryError> {
+fn first_measure_doubts(table: &TableFile) -> Result<Vec<Warning>, QueryError> {
     let Some(measure) = table.fields().iter().find(|field| field.role() == Role::Measure) else {
         return Ok(Vec::new());
     };
@@ -29,7 +29,7 @@ fn of_first_measure(table: &TableFile) -> Result<Vec<Warning>, QueryError> {
 /// Lists the doubts about a sum of the table's first measure. It reads the disk.
 pub(super) fn doubts(form: &Form<'_>, table: &TableFile) -> Html {
     // A sum that is refused has no doubts, and a table that cannot be read has its own message.
-    let doubts = of_first_measure(table).unwrap_or_default();
+    let doubts = first_measure_doubts(table).unwrap_or_default();
     let column_of = |doubt: &Warning| {
         let named =
             table.fields().iter().position(|field| Some(field.key()) == doubt.column.as_deref());

@@ -40,12 +40,12 @@ pub(super) async fn leave_out(
 
 /// Returns the file's schemas, with one more footer row in the table of `source`.
 fn with_shorter_table(file: &WaitingFile, source: &str) -> Option<Vec<TableSchema>> {
-    let is_only = file.schemas.len() == 1;
-    let index = file.schemas.iter().position(|schema| is_only || schema.source == source)?;
-    let notes = file.schemas.get(index)?.dialect.footer_rows.unwrap_or_default();
+    let has_one_table = file.schemas.len() == 1;
+    let index = file.schemas.iter().position(|schema| has_one_table || schema.source == source)?;
+    let footer_rows = file.schemas.get(index)?.dialect.footer_rows.unwrap_or_default();
     let mut schema = file.editable_schema(index)?;
     infer_texts_again(&mut schema);
-    schema.dialect.footer_rows = Some(notes + 1);
+    schema.dialect.footer_rows = Some(footer_rows + 1);
     schema.dialect.footer_label = None;
 
     let mut schemas = file.with_main(file.editable_schema(0)?);

@@ -10,7 +10,7 @@ use super::view::View;
 use crate::admin::waiting::WaitingFile;
 use crate::components::text::shorten;
 use crate::i18n::{general, review as msg};
-use crate::public::table::{cut, number};
+use crate::public::table::{number, truncate};
 
 /// How many columns, and how many values of each, are listed. More are better read as rows.
 const COLUMNS_SHOWN: usize = 12;
@@ -30,14 +30,14 @@ struct Notable<'a> {
 }
 
 /// Returns the query for the rows that have a value in a column.
-pub(super) fn filled(field: &Field) -> Query {
+pub(super) fn rows_with_value(field: &Field) -> Query {
     let column = field.key().to_owned();
     let comparison = Comparison::IsNotNull;
     Query { filters: vec![Filter { column, comparison, value: String::new() }], ..Query::default() }
 }
 
 /// Finds the notable columns of the file's table with this index, the new ones first.
-fn notable<'a>(
+fn notable_columns<'a>(
     file: &WaitingFile,
     index: usize,
     table: &'a TableFile,
@@ -48,7 +48,7 @@ fn notable<'a>(
     let mut columns = Vec::new();
     for (index, field) in fields.filter(|(_, field)| field.column().kind() == Kind::Text) {
         let is_new = added.iter().any(|name| name == field.key() || name == field.column().name());
-        let filled = table.run(&Request::from(filled(field)))?.total();
+        let filled = table.run(&Request::from(rows_with_value(field)))?.total();
         let is_sparse = filled * 2 < table.rows();
         if filled > 0 && (is_new || is_sparse) {
             columns.push(Notable { index, field, is_new, filled });
@@ -60,47 +60,50 @@ fn notable<'a>(
 
 /// Lists the values of the notable columns in all tables of a file. Reads the disk.
 pub(super) fn list(form: &Form<'_>) -> Html {
-    let Ok((shown, more)) = columns(form) else {
+    let Ok((lists, further_columns)) = value_lists(form) else {
         return html! { p.warning { (form.text(msg::ROWS_UNREADABLE)) } };
     };
     html! {
-        @if !shown.is_empty() { section.notable {
+        @if !lists.is_empty() { section.notable {
             h2 { (form.text(msg::NOTABLE)) }
             p.hint { (form.text(msg::NOTABLE_LEAD)) }
-            @for column in shown { (column) }
-            @if more > 0 { p.warning { (form.text(msg::MORE_SUCH_COLUMNS)) " " (number(form.ui.frame, more)) } }
+            @for column in lists { (column) }
+            @if further_columns > 0 { p.warning { (form.text(msg::MORE_SUCH_COLUMNS)) " " (number(form.ui.frame, further_columns)) } }
         } }
     }
 }
 
 /// Returns the lists of the first columns, and the number of further columns.
-fn columns(form: &Form<'_>) -> Result<(Vec<Html>, usize), QueryError> {
+fn value_lists(form: &Form<'_>) -> Result<(Vec<Html>, usize), QueryError> {
     let frame = form.ui.frame;
     let file = form.file;
 
-    let mut shown = Vec::new();
-    let mut more = 0;
+    let mut lists = Vec::new();
+    let mut further_columns = 0;
     for (position, sheet) in form.sheets.iter().enumerate() {
         let Some(index) = sheet.table else { continue };
         let Some(table) = file.read.table_file(index)? else { continue };
-        for column in notable(file, index, &table)? {
-            if shown.len() == COLUMNS_SHOWN {
-                more += 1;
+        for column in notable_columns(file, index, &table)? {
+            if lists.len() == COLUMNS_SHOWN {
+                further_columns += 1;
                 continue;
             }
 
             let mut values = table.values(column.field.key(), VALUES_SHOWN)?;
             let is_partial = values.len() < column.field.distinct();
             values.retain(|value| !value.trim().is_empty());
-            let from = sheet.columns.iter().position(|it| it.place == Some(column.index));
+            let from = sheet
+                .columns
+                .iter()
+                .position(|source_column| source_column.place == Some(column.index));
             let view = View {
                 filled: Some(column.index),
                 from: from.unwrap_or_default(),
                 ..View::of_sheet(position)
             };
-            let name = cut(column.field.key());
+            let name = truncate(column.field.key());
 
-            shown.push(html! {
+            lists.push(html! {
                 p {
                     @if form.sheets.len() > 1 { (sheet.label(position)) ": " }
                     strong { (name) } " "
@@ -118,5 +121,5 @@ fn columns(form: &Form<'_>) -> Result<(Vec<Html>, usize), QueryError> {
             });
         }
     }
-    Ok((shown, more))
+    Ok((lists, further_columns))
 }

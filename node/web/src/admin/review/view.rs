@@ -56,13 +56,13 @@ pub(super) struct View {
 impl View {
     pub(super) fn parse(query: &str) -> Self {
         let fields = Fields::from_query(query);
-        let number = |name| fields.one(name).parse::<usize>().ok();
+        let number = |name| fields.value(name).parse::<usize>().ok();
         Self {
             sheet: number("rows").unwrap_or_default(),
             filled: number("filled"),
             after: number("after").unwrap_or_default(),
             from: number("from").unwrap_or_default(),
-            panel: Panel::parse(fields.one("view")),
+            panel: Panel::parse(fields.value("view")),
         }
     }
 

@@ -70,7 +70,7 @@ impl DetailsForm<'_> {
         let invalid = fault.map(|_| "true");
 
         let value = self.values.get(field).unwrap_or_default();
-        let (mode, autocomplete) = match field {
+        let (input_mode, autocomplete) = match field {
             Field::Name => ("text", "organization"),
             Field::Email => ("email", "off"),
             Field::Contact | Field::Domain => ("url", "off"),
@@ -92,24 +92,36 @@ impl DetailsForm<'_> {
                         accept="image/png,image/jpeg,image/gif,image/svg+xml,image/webp"
                         aria-invalid=[invalid] aria-describedby=(described_by);
                     (self.present_logo())
-                } @else if field == Field::Licence {
+                } @else if matches!(field, Field::Licence | Field::Kind) {
                     select id=(id) name=(field.key()) aria-invalid=[invalid] aria-describedby=(described_by) {
-                        @if value.is_empty() { option value="" { (ui.text(msg::UNDECIDED)) } }
-                        option value=(national::CC0) selected[value == national::CC0] { (ui.text(msg::CC0)) }
-                        option value=(national::NO_PORTAL) selected[value == national::NO_PORTAL] { (ui.text(msg::NO_PORTAL)) }
-                    }
-                } @else if field == Field::Kind {
-                    select id=(id) name=(field.key()) aria-invalid=[invalid] aria-describedby=(described_by) {
-                        option value="" { (ui.text(msg::KIND_AUTOMATIC)) }
-                        @for kind in PUBLISHER_TYPES.iter() {
-                            option value=(kind.code) selected[kind.code == value] { (kind.label(ui.language().tag())) }
-                        }
+                        @if field == Field::Licence { (self.licence_options(value)) } @else { (self.kind_options(value)) }
                     }
                 } @else {
-                    input id=(id) name=(field.key()) type="text" value=(value) inputmode=(mode)
+                    input id=(id) name=(field.key()) type="text" value=(value) inputmode=(input_mode)
                         autocomplete=(autocomplete) aria-required=[(field == Field::Name).then_some("true")]
                         aria-invalid=[invalid] aria-describedby=(described_by);
                 }
+            }
+        }
+    }
+
+    fn licence_options(&self, chosen: &str) -> Html {
+        let ui = self.ui;
+        html! {
+            @if chosen.is_empty() { option value="" { (ui.text(msg::UNDECIDED)) } }
+            option value=(national::CC0) selected[chosen == national::CC0] { (ui.text(msg::CC0)) }
+            option value=(national::NO_PORTAL) selected[chosen == national::NO_PORTAL] {
+                (ui.text(msg::NO_PORTAL))
+            }
+        }
+    }
+
+    fn kind_options(&self, chosen: &str) -> Html {
+        let tag = self.ui.language().tag();
+        html! {
+            option value="" { (self.ui.text(msg::KIND_AUTOMATIC)) }
+            @for kind in PUBLISHER_TYPES.iter() {
+                option value=(kind.code) selected[kind.code == chosen] { (kind.label(tag)) }
             }
         }
     }

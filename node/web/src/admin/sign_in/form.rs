@@ -59,18 +59,18 @@ struct SignInView {
 pub(in crate::admin) async fn page(
     app: App,
     request: PageRequest,
-    place: ClientInfo,
+    client_info: ClientInfo,
     notice: Option<Notice>,
 ) -> Response {
     let to = param(&request, "to");
-    page_to(app, request, place, notice, to).await
+    page_to(app, request, client_info, notice, to).await
 }
 
 /// Returns the sign-in page, which leads on to `to`.
 pub(super) async fn page_to(
     app: App,
     mut request: PageRequest,
-    place: ClientInfo,
+    client_info: ClientInfo,
     notice: Option<Notice>,
     to: String,
 ) -> Response {
@@ -91,24 +91,24 @@ pub(super) async fn page_to(
     let view = SignInView {
         to,
         is_signed_out: param(&request, "done") == "signed-out",
-        token_file: place.is_local.then(|| app.access.token_file()),
+        token_file: client_info.is_local.then(|| app.access.token_file()),
         sign_on,
         notice,
     };
-    let shown = request.show(app, move |_, frame| {
-        Ok(frame.around(frame.text(NAME), &html! {}, &show(frame, &view)))
+    let rendering = request.show(app, move |_, frame| {
+        Ok(frame.in_layout(frame.text(NAME), &html! {}, &sign_in_content(frame, &view)))
     });
-    with_status(shown.await, status)
+    with_status(rendering.await, status)
 }
 
-fn show(frame: &Frame, view: &SignInView) -> Html {
+fn sign_in_content(frame: &Frame, view: &SignInView) -> Html {
     let text = |words| frame.text(words);
     let is_about = |title: Words| view.notice.as_ref().is_some_and(|notice| notice.title == title);
     let is_wrong_token = is_about(msg::WRONG_TOKEN);
     let pairs = [("to", view.to.as_str()), ("lang", frame.language.tag())];
     // The provider returns to the public URL, so the cookie must be set there. It is a link because
     // the content security policy does not let a form lead to another site.
-    let begin = frame.absolute(&url::with_query(sign_on::PATH, pairs));
+    let sign_on_url = frame.absolute(&url::with_query(sign_on::PATH, pairs));
 
     html! {
         div.wide.narrow.share {
@@ -137,7 +137,7 @@ fn show(frame: &Frame, view: &SignInView) -> Html {
                         strong { (text(msg::PROVIDER_DOWN)) "." } " " (text(msg::PROVIDER_DOWN_TEXT))
                     }
                 }
-                p { a.button #sign-on href=[begin] { (text(msg::SIGN_ON)) } }
+                p { a.button #sign-on href=[sign_on_url] { (text(msg::SIGN_ON)) } }
                 details open[is_wrong_token || view.sign_on == SignOn::Down] {
                     summary { (text(msg::WITH_TOKEN)) }
                     (token_form(frame, view, is_wrong_token))

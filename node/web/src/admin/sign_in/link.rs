@@ -31,12 +31,12 @@ pub(super) const PATH: &str = "/share/sign-in/link";
 const SESSION_LIFETIME: Duration = Duration::from_secs(12 * 60 * 60);
 
 /// Shows the button that redeems a link, or explains why the link no longer works.
-pub(super) async fn show(app: App, place: ClientInfo, request: PageRequest) -> PageResult {
+pub(super) async fn show(app: App, client_info: ClientInfo, request: PageRequest) -> PageResult {
     // Mail programs may include the punctuation that follows a link.
     let code = param(&request, "code").trim_matches(|c: char| !c.is_alphanumeric()).to_owned();
     let check = move |links: &SignInLinks| Ok(links.is_valid(&code, now())?.then_some(code));
-    let (request, code) = attempt(&app, request, place, check).await?;
-    let shown = request.show(app, move |_, frame| {
+    let (request, code) = look_up_link(&app, request, client_info, check).await?;
+    let rendering = request.show(app, move |_, frame| {
         let main = html! {
             div.wide.narrow.share {
                 h1 { (frame.text(msg::LINK_TITLE)) }
@@ -48,54 +48,56 @@ pub(super) async fn show(app: App, place: ClientInfo, request: PageRequest) -> P
             }
         };
         let head = html! { meta name="robots" content="noindex"; };
-        Ok(frame.around(frame.text(msg::LINK_TITLE), &head, &main))
+        Ok(frame.in_layout(frame.text(msg::LINK_TITLE), &head, &main))
     });
-    Ok(shown.await)
+    Ok(rendering.await)
 }
 
 /// Uses up a link, and signs in with the govern role.
 pub(super) async fn redeem(
     app: App,
-    place: ClientInfo,
+    client_info: ClientInfo,
     request: PageRequest,
     http_request: Request,
 ) -> PageResult {
     let language = request.language;
-    let code = read_form(&app, language, http_request).await?.one("code").to_owned();
+    let code = read_form(&app, language, http_request).await?.value("code").to_owned();
     let (request, id) =
-        attempt(&app, request, place, move |links| links.redeem(&code, now())).await?;
+        look_up_link(&app, request, client_info, move |links| links.redeem(&code, now())).await?;
     let who = Actor::Link(&id).to_string();
     app.access.record_sign_in(&who, &Method::POST, PATH, StatusCode::SEE_OTHER);
     let holder = TokenHolder { name: who, role: Role::Govern };
     let credential = Credential::Grant { holder, ends_at: now().after(SESSION_LIFETIME) };
-    let session = begin_session(&app, &request, place, credential)?;
-    Ok(with_cookie(redirect(language, "/share", [], "")?, &session))
+    let session = begin_session(&app, &request, client_info, credential)?;
+    Ok(with_cookie(redirect(language, "/share", [])?, &session))
 }
 
 /// Looks up a link within the rate limit. If `find` finds none, it returns the response to send.
-async fn attempt(
+async fn look_up_link(
     app: &App,
     request: PageRequest,
-    place: ClientInfo,
+    client_info: ClientInfo,
     find: impl FnOnce(&SignInLinks) -> io::Result<Option<String>> + Send + 'static,
 ) -> PageResult<(PageRequest, String)> {
-    if app.sessions.check_rate_limit(Attempt::Link, place.client, now()).is_err() {
+    if app.sessions.check_rate_limit(Attempt::Link, client_info.client, now()).is_err() {
         return Err(Rejection::with(
-            page(app.clone(), request, place, Some(Notice::too_many())).await,
+            page(app.clone(), request, client_info, Some(Notice::too_many())).await,
         ));
     }
     let links = app.access.tokens().sign_in_links();
-    let find =
-        move || links.as_ref().map_or(Ok(None), find).map_err(|error| ApiError::internal(&error));
+    let find = move || match &links {
+        Some(links) => find(links).map_err(|error| ApiError::internal(&error)),
+        None => Ok(None),
+    };
     if let Some(found) = run_blocking(find).await? {
         return Ok((request, found));
     }
     // The person who has just used the link may well open it again.
     if session_of(app, &request.headers).is_some() {
-        return Err(Rejection::with(redirect(request.language, "/share", [], "")));
+        return Err(Rejection::with(redirect(request.language, "/share", [])));
     }
-    app.sessions.record_failure(Attempt::Link, place.client, now());
+    app.sessions.record_failure(Attempt::Link, client_info.client, now());
     tracing::warn!("web UI sign-in failed: the link is unknown, used or expired");
     let notice = Notice::new(StatusCode::GONE, msg::LINK_GONE, msg::LINK_GONE_TEXT);
-    Err(Rejection::with(page(app.clone(), request, place, Some(notice)).await))
+    Err(Rejection::with(page(app.clone(), request, client_info, Some(notice)).await))
 }

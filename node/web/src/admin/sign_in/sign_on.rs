@@ -35,38 +35,40 @@ const RESPONSE_FIELDS: [&str; 5] = ["code", "state", "iss", "error", "error_desc
 
 /// Returns the name of the cookie that binds a sign-in to a browser. The prefix stops another host
 /// in the agency's domain from setting it.
-fn cookie_name(app: &App, place: ClientInfo) -> String {
-    let prefix = if place.is_secure { "__Host-" } else { "" };
+fn cookie_name(app: &App, client_info: ClientInfo) -> String {
+    let prefix = if client_info.is_secure { "__Host-" } else { "" };
     format!("{prefix}dela-sign-on-{}", app.index.own().short())
 }
 
 /// Sends the browser to the identity provider.
-pub(super) async fn begin(app: App, place: ClientInfo, request: PageRequest) -> PageResult {
+pub(super) async fn begin(app: App, client_info: ClientInfo, request: PageRequest) -> PageResult {
     let language = request.language;
-    let Some(provider) = app.oidc.clone() else { return redirect(language, "/share", [], "") };
+    let Some(provider) = app.oidc.clone() else { return redirect(language, "/share", []) };
     let mut to = destination(&param(&request, "to"), language);
     if to.len() > DESTINATION_BYTES_MAX {
         to = destination("", language);
     }
 
     // An existing secret is kept, so that a sign-in in another tab stays valid.
-    let name = cookie_name(&app, place);
-    let known = cookie(&request.headers, &name)
-        .filter(|value| value.len() == 64 && value.bytes().all(|byte| byte.is_ascii_hexdigit()));
-    let browser =
-        known.map_or_else(Secret::new, |value| Ok(Secret::of(value))).map_err(no_randomness)?;
+    let secret_cookie = cookie_name(&app, client_info);
+    let is_secret =
+        |value: &str| value.len() == 64 && value.bytes().all(|byte| byte.is_ascii_hexdigit());
+    let browser_secret = match cookie(&request.headers, &secret_cookie) {
+        Some(value) if is_secret(&value) => Secret::of(value),
+        _ => Secret::new().map_err(no_randomness)?,
+    };
 
-    match provider.begin(browser.reveal(), &to, now()).await {
+    match provider.begin(browser_secret.reveal(), &to, now()).await {
         Ok(url) => {
-            let value = browser.reveal();
+            let value = browser_secret.reveal();
             let seconds = STATE_LIFETIME.as_secs();
-            let secure = if place.is_secure { "; Secure" } else { "" };
+            let secure = if client_info.is_secure { "; Secure" } else { "" };
             let cookie = format!(
-                "{name}={value}; HttpOnly; SameSite=Lax; Path=/; Max-Age={seconds}{secure}"
+                "{secret_cookie}={value}; HttpOnly; SameSite=Lax; Path=/; Max-Age={seconds}{secure}"
             );
             Ok(with_cookie(Redirect::to(&url).into_response(), &cookie))
         }
-        Err(error) => Ok(page_to(app, request, place, Some(notice(&error)), to).await),
+        Err(error) => Ok(page_to(app, request, client_info, Some(notice(&error)), to).await),
     }
 }
 
@@ -79,26 +81,31 @@ pub(super) async fn resend(http_request: Request) -> PageResult<Redirect> {
 }
 
 /// Receives the provider's response, and begins a session.
-pub(super) async fn finish(app: App, place: ClientInfo, mut request: PageRequest) -> PageResult {
+pub(super) async fn finish(
+    app: App,
+    client_info: ClientInfo,
+    mut request: PageRequest,
+) -> PageResult {
     let Some(provider) = app.oidc.clone() else {
-        return redirect(request.language, "/share", [], "");
+        return redirect(request.language, "/share", []);
     };
 
     let response = read_response(&Fields::from_query(&request.query));
-    let page = return_to(&response.state).unwrap_or_default();
-    let tag = page.rsplit_once("lang=").map(|(_, tag)| tag);
+    let return_url = return_to(&response.state).unwrap_or_default();
+    let tag = return_url.rsplit_once("lang=").map(|(_, tag)| tag);
     request.language = tag.and_then(Language::of_tag).unwrap_or(request.language);
-    let to = destination(&page, request.language);
+    let to = destination(&return_url, request.language);
 
-    if app.sessions.check_rate_limit(Attempt::SignOn, place.client, now()).is_err() {
-        return Ok(page_to(app, request, place, Some(Notice::too_many()), to).await);
+    if app.sessions.check_rate_limit(Attempt::SignOn, client_info.client, now()).is_err() {
+        return Ok(page_to(app, request, client_info, Some(Notice::too_many()), to).await);
     }
-    let browser = cookie(&request.headers, &cookie_name(&app, place)).unwrap_or_default();
-    let holder = match Box::pin(provider.finish(&browser, response, now())).await {
+    let browser_secret =
+        cookie(&request.headers, &cookie_name(&app, client_info)).unwrap_or_default();
+    let holder = match Box::pin(provider.finish(&browser_secret, response, now())).await {
         Ok(holder) => holder,
         Err(error) => {
-            record_failure(&app, place, &error);
-            return Ok(page_to(app, request, place, Some(notice(&error)), to).await);
+            record_failure(&app, client_info, &error);
+            return Ok(page_to(app, request, client_info, Some(notice(&error)), to).await);
         }
     };
 
@@ -106,11 +113,11 @@ pub(super) async fn finish(app: App, place: ClientInfo, mut request: PageRequest
     let credential =
         Credential::Grant { holder, ends_at: now().after(provider.session_lifetime()) };
     // The error page must be in the language that the state names.
-    let session = begin_session(&app, &request, place, credential)
+    let session = begin_session(&app, &request, client_info, credential)
         .map_err(|error| Rejection::with(respond(Err(error), &request)))?;
 
     request.here.clone_from(&to);
-    let shown = request.show(app, move |_, frame| {
+    let rendering = request.show(app, move |_, frame| {
         let head = html! { meta http-equiv="refresh" content={ "0; url=" (to) }; };
         let main = html! {
             div.wide.narrow.share {
@@ -118,9 +125,9 @@ pub(super) async fn finish(app: App, place: ClientInfo, mut request: PageRequest
                 p { a.button href=(to) { (frame.text(general::CONTINUE)) } }
             }
         };
-        Ok(frame.around(frame.text(msg::SIGNED_IN), &head, &main))
+        Ok(frame.in_layout(frame.text(msg::SIGNED_IN), &head, &main))
     });
-    Ok(with_cookie(shown.await, &session))
+    Ok(with_cookie(rendering.await, &session))
 }
 
 fn read_response(fields: &Fields) -> AuthorizationResponse {
@@ -129,14 +136,14 @@ fn read_response(fields: &Fields) -> AuthorizationResponse {
         None => error.to_owned(),
     });
     AuthorizationResponse {
-        state: fields.one("state").to_owned(),
-        code: fields.one("code").to_owned(),
+        state: fields.value("state").to_owned(),
+        code: fields.value("code").to_owned(),
         issuer: fields.sent("iss").map(str::to_owned),
         error,
     }
 }
 
-fn record_failure(app: &App, place: ClientInfo, error: &SignInError) {
+fn record_failure(app: &App, client_info: ClientInfo, error: &SignInError) {
     match error {
         // Anyone can cause these, so they must not fill the log.
         SignInError::UnknownState | SignInError::ExpiredState | SignInError::UsedState => {
@@ -149,13 +156,13 @@ fn record_failure(app: &App, place: ClientInfo, error: &SignInError) {
         SignInError::Unavailable(_) => {}
         // These cause no request to the provider, so they must not lock out a shared address.
         SignInError::Denied(_) => {
-            if app.sessions.check_rate_limit(Attempt::Denied, place.client, now()).is_err() {
+            if app.sessions.check_rate_limit(Attempt::Denied, client_info.client, now()).is_err() {
                 return;
             }
-            app.sessions.record_failure(Attempt::Denied, place.client, now());
+            app.sessions.record_failure(Attempt::Denied, client_info.client, now());
         }
         // Invented codes must not become a flood of requests to the provider.
-        _ => app.sessions.record_failure(Attempt::SignOn, place.client, now()),
+        _ => app.sessions.record_failure(Attempt::SignOn, client_info.client, now()),
     }
     tracing::warn!(%error, "single sign-on failed");
 }

@@ -8,7 +8,7 @@ use crate::admin::auth::Fields;
 use crate::admin::organisations;
 use crate::i18n::language::Localised as _;
 use crate::i18n::listings as msg;
-use crate::public::table::cut;
+use crate::public::table::truncate;
 
 /// A source's settings and the publishers in its last harvest.
 pub(super) type Listing = Extended<ListingSettings, SourcePublishers>;
@@ -20,15 +20,16 @@ pub(super) fn read(fields: &Fields) -> ListingSettings {
         Some(lines.map(str::to_owned).collect())
     };
     let mut settings = ListingSettings::default();
-    settings.listed = match fields.one("whose") {
+    settings.listed = match fields.value("whose") {
         "listed" => Some(true),
         "own" => Some(false),
         _ => None,
     };
     settings.publishers = lines("publishers");
     settings.excluded_publishers = lines("excluded");
+    // An unticked box is not sent, so the list of publishers shows that the form has it.
     if settings.listed == Some(true) && settings.publishers.is_some() {
-        settings.copy_files = Some(fields.one("copy_files") == "yes");
+        settings.copy_files = Some(fields.value("copy_files") == "yes");
     }
     settings
 }
@@ -36,16 +37,16 @@ pub(super) fn read(fields: &Fields) -> ListingSettings {
 /// Returns the settings to show again, with the tick that only a listed source uses.
 pub(super) fn as_entered(fields: &Fields) -> ListingSettings {
     let mut settings = read(fields);
-    settings.copy_files = settings.publishers.as_ref().map(|_| fields.one("copy_files") == "yes");
+    settings.copy_files = settings.publishers.as_ref().map(|_| fields.value("copy_files") == "yes");
     settings
 }
 
-fn named(ui: &AdminUi<'_>, publishers: &[PublisherCount]) -> Html {
+fn other_publishers_sentence(ui: &AdminUi<'_>, publishers: &[PublisherCount]) -> Html {
     html! {
         (ui.text(msg::HAS_OTHERS)) " "
-        @for (place, one) in publishers.iter().enumerate() {
-            @if place > 0 { ", " }
-            (cut(&one.name)) " (" (ui.language().number(one.datasets)) ")"
+        @for (index, publisher) in publishers.iter().enumerate() {
+            @if index > 0 { ", " }
+            (truncate(&publisher.name)) " (" (ui.language().number(publisher.datasets)) ")"
         }
         ". "
     }
@@ -67,23 +68,27 @@ pub(super) fn fields(
         ("excluded", &settings.excluded_publishers, msg::EXCLUDED, msg::EXCLUDED_HINT),
     ];
 
+    let has_publisher_lists =
+        lists.iter().any(|(_, names, ..)| names.as_ref().is_some_and(|list| !list.is_empty()));
+    let copies_files = settings.copy_files != Some(false);
+
     html! {
         fieldset.field id={ (id) "-whose" } {
             legend { (ui.text(msg::WHOSE)) }
-            @if !others.is_empty() { p.hint { (named(ui, others)) } }
-            @for (value, is_listed, label, means) in choices {
+            @if !others.is_empty() { p.hint { (other_publishers_sentence(ui, others)) } }
+            @for (value, is_listed, label, explanation) in choices {
                 @let field = format!("{id}-{value}");
                 div.choice {
                     input id=(field) type="radio" name="whose" value=(value)
                         checked[settings.listed == Some(is_listed)] aria-describedby={ (field) "-hint" };
                     div {
                         label for=(field) { (ui.text(label)) }
-                        p.hint id={ (field) "-hint" } { (ui.text(means)) }
+                        p.hint id={ (field) "-hint" } { (ui.text(explanation)) }
                     }
                 }
             }
         }
-        details open[lists.iter().any(|(_, names, ..)| names.as_ref().is_some_and(|list| !list.is_empty()))] {
+        details open[has_publisher_lists] {
             summary { (ui.text(msg::PUBLISHERS)) }
             @for (name, names, label, hint) in lists {
                 @let field = format!("{id}-{name}");
@@ -93,7 +98,7 @@ pub(super) fn fields(
                     }
                 }))
             }
-            (ui.checkbox(&format!("{id}-copy"), "copy_files", msg::COPY_FILES, settings.copy_files != Some(false)))
+            (ui.checkbox(&format!("{id}-copy"), "copy_files", msg::COPY_FILES, copies_files))
         }
     }
 }
@@ -117,11 +122,11 @@ pub(super) fn figures(ui: &AdminUi<'_>, listing: &Listing) -> Html {
                 p { a href=(ui.path(organisations::PATH)) { (ui.text(msg::NAME)) } }
             }
             @if !counts.unmatched.is_empty() {
-                p.warning { (ui.text(msg::UNMATCHED)) " " (cut(&counts.unmatched.join(", "))) }
+                p.warning { (ui.text(msg::UNMATCHED)) " " (truncate(&counts.unmatched.join(", "))) }
             }
         }
         @if !other_publishers.is_empty() {
-            p.warning { (named(ui, other_publishers)) (ui.text(msg::COUNT_AS_OWN)) }
+            p.warning { (other_publishers_sentence(ui, other_publishers)) (ui.text(msg::COUNT_AS_OWN)) }
         }
     }
 }

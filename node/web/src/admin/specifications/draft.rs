@@ -27,7 +27,7 @@ use dela_tables::{Refusal, Warning};
 use super::{find_own, population, preview};
 use crate::admin::Workspaces as _;
 use crate::admin::auth::{begin_upload, csrf_failure};
-use crate::admin::layout::redirect;
+use crate::admin::layout::{redirect, redirect_to_fragment};
 use crate::i18n::admin::form;
 use crate::i18n::own_specifications as msg;
 use crate::page::PageResult;
@@ -48,7 +48,7 @@ const TEXT_CHARS_MAX: usize = 3 * SPECIFICATION_DESCRIPTION_CHARS_MAX;
 #[derive(Debug, Clone, Default)]
 pub(in crate::admin) struct StagedSpecification {
     /// The specification that it is a new version of.
-    pub(super) of: Option<Arc<Specification>>,
+    pub(super) revised: Option<Arc<Specification>>,
     pub(super) title: String,
     pub(super) description: String,
     pub(super) version: String,
@@ -63,15 +63,15 @@ pub(in crate::admin) struct StagedSpecification {
 
 impl StagedSpecification {
     /// Begins a new version, with the content of the current one.
-    pub(super) fn revising(of: Arc<Specification>) -> Self {
-        let iris = of.iris.iter().filter(|iri| *iri != of.entity_iri());
+    pub(super) fn revising(current: Arc<Specification>) -> Self {
+        let iris = current.iris.iter().filter(|iri| *iri != current.entity_iri());
         Self {
-            title: of.title.clone(),
-            description: of.description.clone().unwrap_or_default(),
-            version: of.version.clone().unwrap_or_default(),
+            title: current.title.clone(),
+            description: current.description.clone().unwrap_or_default(),
+            version: current.version.clone().unwrap_or_default(),
             iris: iris.cloned().collect::<Vec<_>>().join("\n"),
-            definition: Some(Arc::clone(&of.definition)),
-            of: Some(of),
+            definition: Some(Arc::clone(&current.definition)),
+            revised: Some(current),
             ..Self::default()
         }
     }
@@ -88,7 +88,7 @@ impl StagedSpecification {
 
         let definition = self.definition.as_deref()?.clone();
         // The IRI of its record keeps the id, whatever the title and the addresses become.
-        let record = self.of.iter().map(|of| of.entity_iri());
+        let record = self.revised.iter().map(|revised| revised.entity_iri());
         Some(SpecificationDraft {
             title: self.title.clone(),
             description: Some(self.description.clone()),
@@ -101,7 +101,8 @@ impl StagedSpecification {
     /// Identifies the content, so that a form from an earlier page is noticed.
     pub(super) fn fingerprint(&self) -> String {
         let texts = [&self.title, &self.description, &self.version, &self.iris];
-        let state = (self.of.as_ref().map(|of| of.id), texts, self.definition.as_deref());
+        let state =
+            (self.revised.as_ref().map(|revised| revised.id), texts, self.definition.as_deref());
         blake3::hash(&serde_json::to_vec(&state).unwrap_or_default()).to_string()
     }
 
@@ -139,7 +140,7 @@ impl StagedSpecification {
 #[derive(Default)]
 struct Upload {
     staged: StagedSpecification,
-    of: String,
+    revised_id: String,
     /// The fingerprint of the draft that the form showed.
     shown: String,
     /// A dataset's id and the name of its file, separated by a colon.
@@ -157,6 +158,7 @@ impl Upload {
         let mut upload = Self::default();
         let mut bytes_left = 2 * SCHEMA_BYTES_MAX;
         for count in 0.. {
+            // Too many parts count as too large a form.
             let mut part = match form.next_field().await {
                 Ok(Some(part)) if count < PARTS_MAX => part,
                 Ok(None) => break,
@@ -179,7 +181,7 @@ impl Upload {
                 text.trim().chars().take(TEXT_CHARS_MAX).collect::<String>()
             };
             match part.name().unwrap_or_default() {
-                "of" => upload.of = text(),
+                "of" => upload.revised_id = text(),
                 population::FIELD => upload.population = Some(text()),
                 "shown" => upload.shown = text(),
                 "table" => upload.table = text(),
@@ -219,14 +221,16 @@ impl Upload {
             (None, _) => None,
         };
 
-        let kept = self.staged.definition.clone();
+        let current_definition = self.staged.definition.clone();
         let warnings = self.staged.warnings.clone();
-        let read = move || -> Result<Option<(Definition, Vec<Warning>)>, Refusal> {
+        let import_columns = move || -> Result<Option<(Definition, Vec<Warning>)>, Refusal> {
             let aliases: Vec<&[u8]> = aliases.iter().map(Vec::as_slice).collect();
-            let (definition, warnings) = match (schema, table, kept) {
+            let (definition, warnings) = match (schema, table, current_definition) {
                 (Some(schema), ..) => return Definition::import(&schema, &aliases).map(Some),
                 (None, Some(table), _) => (table.definition()?, Vec::new()),
-                (None, None, Some(kept)) => (Definition::clone(&kept), warnings),
+                (None, None, Some(current_definition)) => {
+                    (Definition::clone(&current_definition), warnings)
+                }
                 (None, None, None) => return Ok(None),
             };
             if aliases.is_empty() {
@@ -238,7 +242,7 @@ impl Upload {
             Definition::import(schema.as_bytes(), &aliases).map(Some)
         };
 
-        let finished = blocking_large(move || Ok::<_, ApiError>(read())).await;
+        let finished = blocking_large(move || Ok::<_, ApiError>(import_columns())).await;
         let imported = finished.map_err(|_| text(msg::TABLE_UNREADABLE))?;
         let columns = imported.map_err(|refusal| {
             let sentences = [&refusal.message].into_iter().chain(&refusal.hint);
@@ -257,16 +261,17 @@ pub(super) async fn submit(app: App, request: Request) -> PageResult {
     let (signed, mut form) = begin_upload(&app, request).await?;
     let language = signed.language();
     let mut upload = Upload::read(&mut form).await.ok_or_else(|| csrf_failure(language))?;
-    if !upload.of.is_empty() {
-        let of = find_own(&app, &upload.of).await?;
-        upload.staged.definition = Some(Arc::clone(&of.definition));
-        upload.staged.of = Some(of);
+    if !upload.revised_id.is_empty() {
+        let revised = find_own(&app, &upload.revised_id).await?;
+        upload.staged.definition = Some(Arc::clone(&revised.definition));
+        upload.staged.revised = Some(revised);
     }
 
-    let before = app.with_workspace(&signed.key, |workspace| workspace.specification.clone());
-    if let Some(before) = before.flatten().filter(|staged| staged.fingerprint() == upload.shown) {
-        upload.staged.definition = before.definition;
-        upload.staged.warnings = before.warnings;
+    let previous = app.with_workspace(&signed.key, |workspace| workspace.specification.clone());
+    if let Some(previous) = previous.flatten().filter(|staged| staged.fingerprint() == upload.shown)
+    {
+        upload.staged.definition = previous.definition;
+        upload.staged.warnings = previous.warnings;
     }
 
     upload.staged.check_texts(language);
@@ -276,7 +281,8 @@ pub(super) async fn submit(app: App, request: Request) -> PageResult {
     }
     if let (Some(definition), Some(chosen)) = (&mut upload.staged.definition, &upload.population) {
         // A schema file may name a table of its own, which stays unless another is chosen.
-        if !(has_schema && chosen.is_empty()) {
+        let keeps_table_of_schema = has_schema && chosen.is_empty();
+        if !keeps_table_of_schema {
             population::choose(definition, chosen);
         }
     }
@@ -284,8 +290,8 @@ pub(super) async fn submit(app: App, request: Request) -> PageResult {
     let is_valid = upload.staged.faults.is_empty();
     app.with_workspace(&signed.key, |workspace| workspace.specification = Some(upload.staged));
     if is_valid {
-        redirect(language, preview::PATH, [], "")
+        redirect(language, preview::PATH, [])
     } else {
-        redirect(language, PATH, [("again", "1")], "errors")
+        redirect_to_fragment(language, PATH, [("again", "1")], "errors")
     }
 }

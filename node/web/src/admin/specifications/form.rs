@@ -17,7 +17,7 @@ use crate::i18n::admin::form;
 use crate::i18n::language::Localised as _;
 use crate::i18n::{general, own_specifications as msg};
 use crate::page::PageResult;
-use crate::public::table::cut;
+use crate::public::table::truncate;
 
 /// How many of the agency's datasets with a table are offered, the latest changed first.
 const DATASETS_OFFERED: usize = 100;
@@ -27,15 +27,15 @@ const FILES_OFFERED: usize = 5;
 
 /// Shows the form: empty, for a new version (`of`), or as it was left (`again`).
 pub(super) async fn show(app: App, signed: SignedIn) -> PageResult {
-    let of = signed.param("of");
+    let revised_id = signed.param("of");
     let is_again = !signed.param("again").is_empty();
     let staged = app.with_workspace(&signed.key, |workspace| workspace.specification.clone());
     let staged = match staged.flatten() {
         Some(staged) if is_again => staged,
-        _ if of.is_empty() => StagedSpecification::default(),
-        _ => StagedSpecification::revising(find_own(&app, &of).await?),
+        _ if revised_id.is_empty() => StagedSpecification::default(),
+        _ => StagedSpecification::revising(find_own(&app, &revised_id).await?),
     };
-    let make = move |index: &Index, ui: &AdminUi<'_>| {
+    let render = move |index: &Index, ui: &AdminUi<'_>| {
         let chosen = staged
             .definition
             .as_ref()
@@ -44,7 +44,7 @@ pub(super) async fn show(app: App, signed: SignedIn) -> PageResult {
         let population = form.population(index, &chosen.unwrap_or_default())?;
         Ok(form.page(&own_tables(index, ui)?, &population))
     };
-    Ok(signed.show(app, make).await)
+    Ok(signed.show(app, render).await)
 }
 
 /// Returns the value and the label of each table that can give the columns. Reads the disk.
@@ -68,7 +68,7 @@ fn own_tables(index: &Index, ui: &AdminUi<'_>) -> Result<Vec<(String, String)>, 
         let title = ui.language().choose_text(&dataset.title).map_or("", |(title, _)| title);
         let files = index.public_files(&own, &dataset.id)?;
         for file in files.iter().filter(|file| file.has_table()).take(FILES_OFFERED) {
-            let label = format!("{} ({})", cut(title), cut(&file.name));
+            let label = format!("{} ({})", truncate(title), truncate(&file.name));
             tables.push((format!("{}:{}", dataset.id, file.name), label));
         }
     }
@@ -85,11 +85,11 @@ struct Form<'a> {
 impl Form<'_> {
     fn page(&self, tables: &[(String, String)], population: &Html) -> Html {
         let Self { ui, staged } = *self;
-        let heading = ui.text(if staged.of.is_some() { msg::NEW_VERSION } else { msg::NEW });
+        let heading = ui.text(if staged.revised.is_some() { msg::NEW_VERSION } else { msg::NEW });
 
         let main = html! {
             h1 { (heading) }
-            p { (ui.text(if staged.of.is_some() { msg::VERSION_LEAD } else { msg::NEW_LEAD })) }
+            p { (ui.text(if staged.revised.is_some() { msg::VERSION_LEAD } else { msg::NEW_LEAD })) }
             @if !staged.faults.is_empty() {
                 div.errors #errors tabindex="-1" role="alert" {
                     h2 { (ui.text(form::FAULTS)) }
@@ -102,7 +102,7 @@ impl Form<'_> {
             form method="post" enctype="multipart/form-data" action=(ui.path(PATH)) {
                 (ui.csrf_field())
                 input type="hidden" name="shown" value=(staged.fingerprint());
-                @if let Some(of) = &staged.of { input type="hidden" name="of" value=(of.id); }
+                @if let Some(revised) = &staged.revised { input type="hidden" name="of" value=(revised.id); }
                 (self.text("title", (msg::TITLE, msg::TITLE_HINT), &staged.title, None))
                 (self.text("description", (general::DESCRIPTION, msg::DESCRIPTION_HINT), &staged.description, Some(4)))
                 (self.text("version", (general::VERSION, msg::VERSION_HINT), &staged.version, None))
@@ -112,7 +112,7 @@ impl Form<'_> {
                 (ui.submit_or_cancel(form::PREVIEW, super::PATH))
             }
         };
-        ui.around(heading, super::PATH, &main)
+        ui.in_layout(heading, super::PATH, &main)
     }
 
     fn columns(&self, tables: &[(String, String)]) -> Html {

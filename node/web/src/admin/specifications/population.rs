@@ -11,7 +11,7 @@ use maud::{Html, html};
 
 use crate::admin::AdminUi;
 use crate::i18n::language::Localised as _;
-use crate::public::table::cut;
+use crate::public::table::truncate;
 
 pub(super) const FIELD: &str = "population";
 
@@ -58,7 +58,7 @@ pub(super) fn options(
         };
         for dataset in index.search(&request)?.datasets {
             let title = ui.language().choose_text(&dataset.title).map_or("", |(title, _)| title);
-            let label = format!("{} ({})", cut(title), cut(dataset.publisher_name()));
+            let label = format!("{} ({})", truncate(title), truncate(dataset.publisher_name()));
             let mut files = index.public_files(&dataset.agency, &dataset.id)?;
             files.retain(dela_protocol::edition::DataFile::has_table);
 
@@ -67,7 +67,7 @@ pub(super) fn options(
             if files.len() > 1 {
                 for file in files.iter().take(FILES_OFFERED) {
                     let value = format!("{} {}", dataset.id, file.name);
-                    choices.push((value, format!("{label}: {}", cut(&file.name))));
+                    choices.push((value, format!("{label}: {}", truncate(&file.name))));
                 }
             }
             choices.retain(|(value, _)| options.iter().all(|(listed, _)| listed != value));
@@ -76,7 +76,7 @@ pub(super) fn options(
     }
 
     if options.iter().all(|(value, _)| value != present) {
-        options.push((present.to_owned(), cut(present)));
+        options.push((present.to_owned(), truncate(present)));
     }
     Ok(options)
 }
@@ -97,7 +97,7 @@ pub(super) fn summary(
             strong { (ui.text(LABEL)) ": " }
             @if let Ok(dataset) = index.dataset(&name) {
                 @let title = ui.language().choose_text(&dataset.resource.title).map_or("", |(title, _)| title);
-                a href=(ui.path(&format!("/dataset/{}", dataset.summary.id))) { (cut(title)) }
+                a href=(ui.path(&format!("/dataset/{}", dataset.summary.id))) { (truncate(title)) }
                 ". " (ui.text(COVERAGE))
             } @else { (ui.text(NOT_FOUND)) }
         }

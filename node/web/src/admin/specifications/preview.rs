@@ -13,10 +13,10 @@ use dela_tables::specification::{Definition, Term, iri_key};
 use maud::{Html, html};
 
 use super::draft::{self, StagedSpecification};
-use super::{affected, population};
+use super::{affected_publishers, population};
 use crate::admin::auth::{SignedIn, Submitted};
 use crate::admin::joining::mapping::describe;
-use crate::admin::layout::redirect;
+use crate::admin::layout::{redirect, redirect_to_fragment};
 use crate::admin::{AdminUi, Workspaces as _, findings};
 use crate::i18n::admin::form;
 use crate::i18n::{general, own_specifications as msg};
@@ -30,16 +30,16 @@ pub(super) const PUBLISH_PATH: &str = "/share/specifications/publish";
 /// How many aliases of a column are named.
 const ALIASES_SHOWN: usize = 6;
 
-fn staged(app: &App, signed: &SignedIn) -> Option<StagedSpecification> {
+fn find_staged(app: &App, signed: &SignedIn) -> Option<StagedSpecification> {
     app.with_workspace(&signed.key, |workspace| workspace.specification.clone()).flatten()
 }
 
 pub(super) async fn show(app: App, signed: SignedIn) -> PageResult {
     let language = signed.language();
     let is_changed = signed.param("done") == "look-again";
-    let back = || redirect(language, draft::PATH, [("again", "1")], "errors");
-    let Some(mut staged) = staged(&app, &signed) else { return back() };
-    let Some(draft) = staged.draft() else { return back() };
+    let back_to_form = || redirect_to_fragment(language, draft::PATH, [("again", "1")], "errors");
+    let Some(mut staged) = find_staged(&app, &signed) else { return back_to_form() };
+    let Some(draft) = staged.draft() else { return back_to_form() };
 
     let publisher = app.publisher.clone();
     let planned = match blocking(move || publisher.plan_specification(&draft, language)).await {
@@ -49,12 +49,12 @@ pub(super) async fn show(app: App, signed: SignedIn) -> PageResult {
             staged.faults.push(("", msg::CANNOT_PUBLISH.text(language).to_owned()));
             staged.faults.push((draft::TECHNICAL, format!("{}: {hint}", error.problem.detail)));
             app.with_workspace(&signed.key, |workspace| workspace.specification = Some(staged));
-            return back();
+            return back_to_form();
         }
         Err(error) => return Err(error.into()),
     };
 
-    let make = move |index: &Index, ui: &AdminUi<'_>| {
+    let render = move |index: &Index, ui: &AdminUi<'_>| {
         let replaced =
             index.specifications()?.into_iter().find(|published| published.id == planned.id);
         let main = html! {
@@ -70,13 +70,13 @@ pub(super) async fn show(app: App, signed: SignedIn) -> PageResult {
                     h2 { (ui.text(msg::REPLACES)) " " (old.title) " " (old.version.as_deref().unwrap_or_default()) }
                     @if planned.change == Some(ChangeKind::Changed) {
                         (differences(ui, old, &staged))
-                        (affected(ui, &index.participants(old)?))
+                        (affected_publishers(ui, &index.participants(old)?))
                     } @else {
                         p { (ui.text(msg::IS_UNCHANGED)) }
                     }
                 }
             }
-            (content(ui, &staged))
+            (specification_preview(ui, &staged))
             @if let Some(definition) = &staged.definition { (population::summary(index, ui, &definition.population)?) }
             (ui.form(PUBLISH_PATH, &[("shown", &staged.fingerprint())], &html! {
                 p.buttons {
@@ -85,12 +85,12 @@ pub(super) async fn show(app: App, signed: SignedIn) -> PageResult {
                 }
             }))
         };
-        Ok(ui.around(ui.text(msg::PREVIEW_TITLE), super::PATH, &main))
+        Ok(ui.in_layout(ui.text(msg::PREVIEW_TITLE), super::PATH, &main))
     };
-    Ok(Box::pin(signed.show(app, make)).await)
+    Ok(Box::pin(signed.show(app, render)).await)
 }
 
-fn content(ui: &AdminUi<'_>, staged: &StagedSpecification) -> Html {
+fn specification_preview(ui: &AdminUi<'_>, staged: &StagedSpecification) -> Html {
     html! {
         div.preview {
             h2 { (staged.title) @if !staged.version.is_empty() { " " span.tag { (staged.version) } } }
@@ -103,13 +103,13 @@ fn content(ui: &AdminUi<'_>, staged: &StagedSpecification) -> Html {
                     p { (ui.text(msg::POSITION)) " " (north) @if east != north { ", " (east) } "." }
                 }
                 p { (ui.text(msg::ALIAS_COUNT)) " " (alias_count(definition)) "." }
-                ul.own { @for term in &definition.columns { li { (column(ui, term)) } } }
+                ul.own { @for term in &definition.columns { li { (column_summary(ui, term)) } } }
             }
         }
     }
 }
 
-fn column(ui: &AdminUi<'_>, term: &Term) -> Html {
+fn column_summary(ui: &AdminUi<'_>, term: &Term) -> Html {
     let aliases: Vec<&str> = term.aliases.iter().take(ALIASES_SHOWN).map(String::as_str).collect();
     html! {
         div {
@@ -136,30 +136,37 @@ fn alias_count(definition: &Definition) -> usize {
 /// Lists the changes that affect the datasets which follow a specification.
 fn differences(ui: &AdminUi<'_>, old: &Specification, staged: &StagedSpecification) -> Html {
     let Some(new) = staged.definition.as_deref() else { return html! {} };
-    let names = |definition: &Definition, is_listed: &dyn Fn(&Term) -> bool| {
+    let column_names = |definition: &Definition, is_listed: &dyn Fn(&Term) -> bool| {
         let terms = definition.columns.iter().filter(|term| is_listed(term));
         terms.map(|term| term.name.clone()).collect::<Vec<_>>()
     };
 
-    let before = |term: &Term| old.definition.term(&term.name);
-    let kept: Vec<String> = staged.typed_iris().map(|iri| iri_key(&address_meant(iri))).collect();
-    let lost = old.iris.iter().filter(|iri| *iri != old.entity_iri());
+    let old_term_of = |term: &Term| old.definition.term(&term.name);
+    let kept_iris: Vec<String> =
+        staged.typed_iris().map(|iri| iri_key(&address_meant(iri))).collect();
+    let old_iris = old.iris.iter().filter(|iri| *iri != old.entity_iri());
     let lists: [(Words, Vec<String>); 4] = [
-        (general::NEW_COLUMNS, names(new, &|term| before(term).is_none())),
-        (msg::REMOVED_COLUMNS, names(&old.definition, &|term| new.term(&term.name).is_none())),
+        (general::NEW_COLUMNS, column_names(new, &|term| old_term_of(term).is_none())),
+        (
+            msg::REMOVED_COLUMNS,
+            column_names(&old.definition, &|term| new.term(&term.name).is_none()),
+        ),
         (
             msg::CHANGED_COLUMNS,
-            names(new, &|term| before(term).is_some_and(|old_term| old_term != term)),
+            column_names(new, &|term| old_term_of(term).is_some_and(|old_term| old_term != term)),
         ),
-        (msg::LOST_ADDRESSES, lost.filter(|iri| !kept.contains(&iri_key(iri))).cloned().collect()),
+        (
+            msg::LOST_ADDRESSES,
+            old_iris.filter(|iri| !kept_iris.contains(&iri_key(iri))).cloned().collect(),
+        ),
     ];
     let lost_aliases = alias_count(&old.definition).saturating_sub(alias_count(new));
 
     html! {
         p { (ui.text(msg::REPLACES_TEXT)) }
         @if *new == *old.definition { p { (ui.text(msg::SAME_COLUMNS)) } }
-        @for (text, names) in lists.iter().filter(|(_, names)| !names.is_empty()) {
-            p { strong { (ui.text(*text)) } " " (names.join(", ")) }
+        @for (text, column_names) in lists.iter().filter(|(_, column_names)| !column_names.is_empty()) {
+            p { strong { (ui.text(*text)) } " " (column_names.join(", ")) }
         }
         @if lost_aliases > 0 {
             p.warning role="note" { (ui.text(msg::LOST_ALIASES)) " " (lost_aliases) ". " (ui.text(msg::LOST_ALIASES_TEXT)) }
@@ -170,12 +177,12 @@ fn differences(ui: &AdminUi<'_>, old: &Specification, staged: &StagedSpecificati
 /// Signs the draft that was previewed.
 pub(super) async fn publish(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let language = signed.language();
-    let Some(staged) = staged(&app, &signed) else {
-        return redirect(language, super::PATH, [], "");
+    let Some(staged) = find_staged(&app, &signed) else {
+        return redirect(language, super::PATH, []);
     };
     let draft = match staged.draft() {
-        Some(draft) if staged.fingerprint() == fields.one("shown") => draft,
-        _ => return redirect(language, PATH, [("done", "look-again")], ""),
+        Some(draft) if staged.fingerprint() == fields.value("shown") => draft,
+        _ => return redirect(language, PATH, [("done", "look-again")]),
     };
 
     let publisher = app.publisher.clone();
@@ -187,5 +194,5 @@ pub(super) async fn publish(app: App, Submitted { signed, fields }: Submitted) -
     let id = added.id.to_string();
     signed.about.set_target(&id);
     let done = if added.change.is_some() { "published" } else { "unchanged" };
-    redirect(language, super::PATH, [("done", done), ("id", id.as_str())], "")
+    redirect(language, super::PATH, [("done", done), ("id", id.as_str())])
 }

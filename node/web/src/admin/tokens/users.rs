@@ -11,7 +11,7 @@ use maud::{Html, html};
 use super::{PATH, moment};
 use crate::admin::AdminUi;
 use crate::admin::auth::{Submitted, run_blocking};
-use crate::admin::layout::{redirect, reject_with};
+use crate::admin::layout::{redirect_to_fragment, reject_with};
 use crate::i18n::audit::ACCOUNT;
 use crate::i18n::sign_in as msg;
 use crate::page::PageResult;
@@ -21,13 +21,13 @@ pub(in crate::admin) const END_PATH: &str = "/share/access/end";
 /// Ends a user's sessions and revokes their tokens.
 pub(in crate::admin) async fn end(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let language = signed.language();
-    let user = fields.one("user").to_owned();
+    let user = fields.value("user").to_owned();
     match run_blocking(move || Ok(end_access(&app, &user, &signed.about))).await? {
-        Ok(_) => redirect(language, PATH, [("done", "ended")], "users"),
+        Ok(_) => redirect_to_fragment(language, PATH, [("done", "ended")], "users"),
         Err(error) if error.status() == StatusCode::INTERNAL_SERVER_ERROR => {
             Err(reject_with(language, error.status(), msg::NOT_REVOKED, msg::NOT_REVOKED_TEXT))
         }
-        Err(_) => redirect(language, PATH, [("fault", "user")], "fault"),
+        Err(_) => redirect_to_fragment(language, PATH, [("fault", "user")], "fault"),
     }
 }
 
@@ -62,8 +62,8 @@ fn item(ui: &AdminUi<'_>, user: &UserAccess, viewer: Actor<'_>) -> Html {
                 small.quiet { (text(ACCOUNT)) " " code { (subject) } } br;
             }
             @if user.sessions.is_empty() { (text(msg::NOT_SIGNED_IN)) }
-            @for (place, session) in user.sessions.iter().enumerate() {
-                @if place > 0 { br; }
+            @for (index, session) in user.sessions.iter().enumerate() {
+                @if index > 0 { br; }
                 (text(msg::SIGNED_IN_AT)) " " (moment(session.started_at)) " "
                 (text(msg::WITH_ROLE)) " " (super::role_name(ui, session.role)) ", "
                 (text(msg::LAST_ACTIVE)) " " (moment(session.used_at)) "."

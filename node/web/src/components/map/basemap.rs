@@ -11,7 +11,7 @@ use maud::{Html, html};
 
 use super::labels::{Labels, Style};
 use super::path::{Line, Path, UNITS};
-use super::view::{Area, Point, TILE_PIXELS, View, project, whole};
+use super::view::{Area, Point, TILE_PIXELS, View, project, round_to_i32};
 
 /// The most pixels of error at which the coast needs no note, and at which it is drawn at all.
 const EXACT_PIXELS_MAX: f64 = 7.0;
@@ -28,7 +28,7 @@ const TOWNS_TRIED_MAX: usize = 40;
 
 /// The bounds of Sweden.
 pub(super) static SWEDEN: LazyLock<Area> =
-    LazyLock::new(|| Area::at(project((10.9, 55.2))).and(Area::at(project((24.2, 69.1)))));
+    LazyLock::new(|| Area::at(project((10.9, 55.2))).union(Area::at(project((24.2, 69.1)))));
 
 static SHAPES: LazyLock<Vec<(&str, Line)>> = LazyLock::new(|| {
     let shape = |line: &'static str| {
@@ -61,10 +61,13 @@ pub(super) enum Accuracy {
 /// Returns how many kilometres the coasts and borders of a view are often off. Nine tenths of
 /// Sweden's mainland coast are within about this distance.
 pub(super) fn error_kilometres(view: &View) -> u8 {
-    let (x, y) = view.position();
-    if (-11.0..32.0).contains(&x) && (49.0..72.0).contains(&y) {
+    let (longitude, latitude) = view.position();
+    let is_in_northern_europe =
+        (-11.0..32.0).contains(&longitude) && (49.0..72.0).contains(&latitude);
+    let is_in_europe = (-25.0..45.0).contains(&longitude) && (34.0..72.0).contains(&latitude);
+    if is_in_northern_europe {
         3
-    } else if (-25.0..45.0).contains(&x) && (34.0..72.0).contains(&y) {
+    } else if is_in_europe {
         6
     } else {
         35
@@ -101,43 +104,45 @@ fn land(view: &View) -> Html {
     if accuracy == Accuracy::Hidden {
         return html! {};
     }
-    // A small map has a smaller share of the page's size.
-    let share = usize::try_from(whole(view.size.0 / 35.0)).unwrap_or(1).min(12);
-    let layer = |name: &str, vertices_max: usize| {
+    // A narrow map gets fewer vertices, and so adds less to the page's size.
+    let detail = usize::try_from(round_to_i32(view.size.0 / 35.0)).unwrap_or(1).min(12);
+    let layer_path = |name: &str, vertices_per_detail: usize| {
         let lines = SHAPES.iter().filter(|(layer, _)| *layer == name).map(|(_, line)| line);
-        Path::new(view, lines, share * vertices_max).data
+        Path::new(view, lines, detail * vertices_per_detail).data
     };
     html! {
             rect.sea width="100%" height="100%" {}
-            g.coast {
-                path.land d=(layer("land", 150)) {}
-                path.land.home d=(layer("sweden", 90)) {}
-            }
-    g.borders.rough[accuracy == Accuracy::Approximate] {
-                @if view.zoom >= MUNICIPALITY_ZOOM_MIN { path d=(layer("municipality", 120)) {} }
-                @if view.zoom >= COUNTY_ZOOM_MIN { path.county d=(layer("county", 40)) {} }
-            }
+        g.coast {
+            path.land d=(layer_path("land", 150)) {}
+            path.land.home d=(layer_path("sweden", 90)) {}
         }
+        g.borders.rough[accuracy == Accuracy::Approximate] {
+            @if view.zoom >= MUNICIPALITY_ZOOM_MIN { path d=(layer_path("municipality", 120)) {} }
+            @if view.zoom >= COUNTY_ZOOM_MIN { path.county d=(layer_path("county", 40)) {} }
+        }
+    }
 }
 
 fn tile_images(view: &View, tiles: &Tiles) -> Html {
     // Closer tiles stay sharp when a wide screen enlarges the map.
-    let level = whole(view.zoom + 0.3).min(tiles.zoom_max().into());
-    let count = f64::from(level).exp2();
-    let range = |from: f64, to: f64| {
-        let index = |at: f64| whole((at * count).floor().clamp(0.0, count - 1.0));
+    let level = round_to_i32(view.zoom + 0.3).min(tiles.zoom_max().into());
+    let tiles_per_side = f64::from(level).exp2();
+    let tile_range = |from: f64, to: f64| {
+        let index = |coordinate: f64| {
+            round_to_i32((coordinate * tiles_per_side).floor().clamp(0.0, tiles_per_side - 1.0))
+        };
         index(from)..=index(to)
     };
 
     let Area { least, greatest } = view.area();
     // The tiles overlap a little, or rounding would leave seams.
-    let side = whole(TILE_PIXELS * (view.zoom - f64::from(level)).exp2() * UNITS) + 1;
+    let tile_size = round_to_i32(TILE_PIXELS * (view.zoom - f64::from(level)).exp2() * UNITS) + 1;
     html! {
-        @for y in range(least.1, greatest.1) {
-            @for x in range(least.0, greatest.0) {
-                @let (left, top) = view.pixel((f64::from(x) / count, f64::from(y) / count));
-                image href=(tiles.url(level, x, y)) x=(whole(left * UNITS)) y=(whole(top * UNITS))
-                    width=(side) height=(side) {}
+        @for y in tile_range(least.1, greatest.1) {
+            @for x in tile_range(least.0, greatest.0) {
+                @let (left, top) = view.pixel((f64::from(x) / tiles_per_side, f64::from(y) / tiles_per_side));
+                image href=(tiles.url(level, x, y)) x=(round_to_i32(left * UNITS)) y=(round_to_i32(top * UNITS))
+                    width=(tile_size) height=(tile_size) {}
             }
         }
     }
@@ -153,9 +158,9 @@ pub(super) fn add_towns(view: &View, labels: &mut Labels, count: usize) {
     }
 }
 
-/// Adds up to `towns` towns, and then the municipalities that have room.
-pub(super) fn add_names(view: &View, labels: &mut Labels, towns: usize) {
-    add_towns(view, labels, towns);
+/// Adds up to `towns_max` towns, and then the municipalities that have room.
+pub(super) fn add_names(view: &View, labels: &mut Labels, towns_max: usize) {
+    add_towns(view, labels, towns_max);
     if view.zoom < MUNICIPALITY_NAME_ZOOM_MIN || accuracy(view) == Accuracy::Hidden {
         return;
     }

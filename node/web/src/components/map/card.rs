@@ -30,23 +30,25 @@ impl MapData {
 pub(super) fn show(frame: &Frame, data: &MapData, view: &View, links: &Links) -> Html {
     let Some(marker) = data.tapped() else { return html! {} };
     let Target::Rows { rows, .. } = marker.target else { return html! {} };
-    let name = notes::name(frame, marker);
+    let name = notes::marker_name(frame, marker);
     let is_in_view = data.markers.iter().any(|candidate| data.is_tapped(candidate));
+    let is_in_lower_half = marker.pixel.1 > view.size.1 / 2.0;
+    let other_fields = data.card.iter().filter(|(_, value)| *value != name);
     html! {
-        section.place-card.high[marker.pixel.1 > view.size.1 / 2.0] tabindex="0" aria-label=(name) {
+        section.place-card.high[is_in_lower_half] tabindex="0" aria-label=(name) {
             p {
                 strong { (name) }
                 a href=(links.card(data.chosen_view(), None)) rel="nofollow" { (frame.text(msg::CLOSE)) }
             }
             @if rows > 1 { p.quiet { (frame.text(msg::FIRST_OF_ROWS)) } }
-            dl.record { @for (title, value) in data.card.iter().filter(|(_, value)| *value != name) { div { dt { (title) } dd { (value) } } } }
+            dl.record { @for (title, value) in other_fields { div { dt { (title) } dd { (value) } } } }
             p {
                 a href=(links.target(&marker.target)) target=[links.window] rel="nofollow" {
                     (frame.text(msg::IN_TABLE))
                     @if rows > 1 { " (" (notes::counted(frame, rows, [general::ROWS; 2])) ")" }
                 }
                 @if is_in_view {
-                    a href=(notes::street_map(view, marker)) target=[links.window] { (frame.text(msg::AT_OPENSTREETMAP)) }
+                    a href=(notes::street_map_url(view, marker)) target=[links.window] { (frame.text(msg::AT_OPENSTREETMAP)) }
                 }
             }
         }

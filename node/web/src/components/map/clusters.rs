@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use super::view::{Area, Point, View, whole};
+use super::view::{Area, Point, View, round_to_i32};
 
 /// The least distance between markers on one axis, in pixels. Their targets are 26 wide.
 pub(super) const SPACING_MIN: f64 = 27.0;
@@ -34,46 +34,49 @@ pub(super) struct Spot {
 }
 
 /// Returns the distinct positions of rows. It sorts them.
-pub(super) fn spots(points: &mut [(u32, Point)]) -> impl Iterator<Item = Spot> {
+pub(super) fn distinct_spots(points: &mut [(u32, Point)]) -> impl Iterator<Item = Spot> {
     points.sort_unstable_by(|(row, a), (other, b)| {
         a.0.total_cmp(&b.0).then(a.1.total_cmp(&b.1)).then(row.cmp(other))
     });
-    points.chunk_by(|(_, at), (_, next)| at == next).filter_map(|same| {
-        let &(first_row, at) = same.first()?;
-        let &(last_row, _) = same.last()?;
-        Some(Spot { at, ends: [first_row, last_row], rows: same.len() })
+    points.chunk_by(|(_, at), (_, next)| at == next).filter_map(|rows_at_spot| {
+        let &(first_row, at) = rows_at_spot.first()?;
+        let &(last_row, _) = rows_at_spot.last()?;
+        Some(Spot { at, ends: [first_row, last_row], rows: rows_at_spot.len() })
     })
 }
 
 /// Returns the area outside which places are strays. Returns `None` unless they are a small
 /// minority, far from all the others.
-pub(super) fn bulk(points: &[Point]) -> Option<Area> {
+pub(super) fn bulk_area(points: &[Point]) -> Option<Area> {
     if points.len() < 4 {
         return None;
     }
 
     let sample = points.iter().step_by(points.len().div_ceil(BULK_SAMPLE)).copied();
     let (mut xs, mut ys): (Vec<f64>, Vec<f64>) = sample.unzip();
-    let middle = |values: &mut [f64]| {
+    let without_outer_tenths = |values: &mut [f64]| {
         values.sort_unstable_by(f64::total_cmp);
         let tenth = (values.len() / 10).max(1);
         Some((*values.get(tenth)?, *values.iter().nth_back(tenth)?))
     };
-    let (left, right) = middle(&mut xs)?;
-    let (top, bottom) = middle(&mut ys)?;
+    let (left, right) = without_outer_tenths(&mut xs)?;
+    let (top, bottom) = without_outer_tenths(&mut ys)?;
 
     // The bulk grows until it meets a gap of half its size, so Sweden's sparse north is part of it.
-    let reach = |area: Area| area.widened(area.side() / 2.0 + BULK_MARGIN);
-    let mut bulk = reach(Area { least: (left, top), greatest: (right, bottom) });
+    let with_gap = |area: Area| area.widened(area.longer_side() / 2.0 + BULK_MARGIN);
+    let mut bulk = with_gap(Area { least: (left, top), greatest: (right, bottom) });
     for _ in 0..BULK_STEPS {
-        let grown = reach(Area::around(points.iter().copied().filter(|at| bulk.contains(*at)))?);
-        if core::mem::replace(&mut bulk, grown) == grown {
+        let inside = points.iter().copied().filter(|point| bulk.contains(*point));
+        let grown = with_gap(Area::around(inside)?);
+        if grown == bulk {
             break;
         }
+        bulk = grown;
     }
 
     let strays = points.iter().filter(|point| !bulk.contains(**point)).count();
-    (1..=(points.len() / 10).max(1)).contains(&strays).then_some(bulk)
+    let strays_max = (points.len() / 10).max(1);
+    (1..=strays_max).contains(&strays).then_some(bulk)
 }
 
 /// Places that share a marker.
@@ -89,20 +92,20 @@ pub(super) struct Cluster {
 
 impl Cluster {
     fn absorb(&mut self, area: Area, places: usize, members: &[Spot]) {
-        self.area = self.area.and(area);
+        self.area = self.area.union(area);
         self.places += places;
         self.members.extend(members.iter().take(MEMBERS_MAX - self.members.len()));
     }
 }
 
 /// Counts the places in view by small squares, the fullest first.
-pub(super) fn cells(view: &View, spots: impl Iterator<Item = Spot>) -> Vec<Cluster> {
+pub(super) fn grid_cells(view: &View, spots: impl Iterator<Item = Spot>) -> Vec<Cluster> {
     let mut cells = BTreeMap::new();
     let area = view.area();
     for spot in spots.filter(|spot| area.contains(spot.at)) {
         let pixel = view.pixel(spot.at);
         let area = Area::at(spot.at);
-        let cell = cells.entry((whole(pixel.1 / CELL), whole(pixel.0 / CELL)));
+        let cell = cells.entry((round_to_i32(pixel.1 / CELL), round_to_i32(pixel.0 / CELL)));
         let empty = || Cluster { pixel, area, places: 0, members: Vec::new() };
         cell.or_insert_with(empty).absorb(area, 1, &[spot]);
     }
@@ -113,7 +116,7 @@ pub(super) fn cells(view: &View, spots: impl Iterator<Item = Spot>) -> Vec<Clust
 }
 
 /// Joins cells into at most `count_max` clusters, in reading order.
-pub(super) fn join(cells: &[Cluster], count_max: usize) -> Vec<Cluster> {
+pub(super) fn merge_cells(cells: &[Cluster], count_max: usize) -> Vec<Cluster> {
     let mut spacing = SPACING_MIN;
     loop {
         let mut clusters: Vec<Cluster> = Vec::new();
@@ -130,7 +133,7 @@ pub(super) fn join(cells: &[Cluster], count_max: usize) -> Vec<Cluster> {
 
         if clusters.len() <= count_max.max(1) {
             clusters.sort_by_key(|cluster| {
-                (whole(cluster.pixel.1 / SPACING_MIN), whole(cluster.pixel.0))
+                (round_to_i32(cluster.pixel.1 / SPACING_MIN), round_to_i32(cluster.pixel.0))
             });
             return clusters;
         }

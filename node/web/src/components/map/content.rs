@@ -111,7 +111,7 @@ struct Shape {
 
 impl Shape {
     /// Joins consecutive outlines of the same row into one shape.
-    fn all(outlines: Vec<(u32, Vec<Point>)>) -> Vec<Self> {
+    fn from_outlines(outlines: Vec<(u32, Vec<Point>)>) -> Vec<Self> {
         let mut shapes: Vec<Self> = Vec::new();
         for (row, positions) in outlines {
             let Some(line) = Line::new(positions.into_iter().map(project).collect()) else {
@@ -119,7 +119,7 @@ impl Shape {
             };
             match shapes.last_mut().filter(|shape| shape.row == row) {
                 Some(shape) => {
-                    shape.area = shape.area.and(line.area);
+                    shape.area = shape.area.union(line.area);
                     shape.parts.push(line);
                 }
                 None => shapes.push(Self { row, area: line.area, parts: vec![line] }),
@@ -130,12 +130,16 @@ impl Shape {
 
     /// Returns the point for its marker: in the middle of its largest part.
     fn anchor(&self) -> Point {
-        let largest = self.parts.iter().max_by(|a, b| a.area.side().total_cmp(&b.area.side()));
-        let middle = largest.and_then(|part| match part.points.as_slice() {
-            [_, _, _, ..] if !part.is_ring() => part.points.get(part.points.len() / 2).copied(),
-            _ => Some(part.area.centre()),
-        });
-        middle.unwrap_or(self.area.least)
+        let largest =
+            self.parts.iter().max_by(|a, b| a.area.longer_side().total_cmp(&b.area.longer_side()));
+        let Some(part) = largest else { return self.area.least };
+
+        // The centre of a bent line's box may be far from the line itself.
+        if part.points.len() >= 3 && !part.is_ring() {
+            part.points.get(part.points.len() / 2).copied().unwrap_or(self.area.least)
+        } else {
+            part.area.centre()
+        }
     }
 }
 
@@ -157,14 +161,14 @@ impl MapData {
     ) -> Result<Self, QueryError> {
         let plot = locator.plot(query)?;
         let mut points = plot.points;
-        let shapes = Shape::all(plot.outlines);
+        let shapes = Shape::from_outlines(plot.outlines);
         for (_, position) in &mut points {
             *position = project(*position);
         }
-        let spots: Vec<Point> = clusters::spots(&mut points).map(|spot| spot.at).collect();
+        let spots: Vec<Point> = clusters::distinct_spots(&mut points).map(|spot| spot.at).collect();
 
-        let closest = if state.has_streets { STREETS_FIT_ZOOM_MAX } else { FIT_ZOOM_MAX };
-        let (whole, fitted) = fit(&spots, &shapes, closest).unzip();
+        let zoom_limits = if state.has_streets { STREETS_FIT_ZOOM_MAX } else { FIT_ZOOM_MAX };
+        let (whole, fitted) = fitted_views(&spots, &shapes, zoom_limits).unzip();
         let mut data = Self {
             counts: plot.counts,
             places: spots.len() + shapes.len(),
@@ -176,64 +180,108 @@ impl MapData {
         };
 
         let Some(view) = data.view else { return Ok(data) };
-        let area = view.area();
-        let outside = |area: Area| {
+        let count_outside = |area: Area| {
             spots.iter().filter(|at| !area.contains(**at)).count()
-                + shapes.iter().filter(|shape| !area.meets(shape.area)).count()
+                + shapes.iter().filter(|shape| !area.intersects(shape.area)).count()
         };
-        data.outside = outside(area);
-        data.outside_sides = outside(view.with_sides().area());
+        data.outside = count_outside(view.area());
+        data.outside_sides = count_outside(view.with_sides().area());
         data.add_shapes(&view.with_sides(), &shapes, &mut points);
 
         // Each marker's link repeats the query, so a long query leaves room for fewer markers.
-        let count_max = MARKERS_MAX.min(MARKERS_BYTES_MAX / (MARKER_BYTES + state.query_bytes));
-        let cells = clusters::cells(&view, clusters::spots(&mut points));
-        let joined = clusters::join(&cells, count_max);
-        // If clusters had to be merged, small dots still show where their places are.
-        if joined.len() < cells.len() && cells.len() <= SPECKS_MAX {
-            data.specks = cells.iter().map(|cell| cell.pixel).collect();
-        }
-        let markers = joined.iter().map(|cluster| marker(locator, &view, cluster));
-        data.markers = markers.collect::<Result<_, _>>()?;
-
-        // The sides are the strips that extend the map to the left and right on wide screens.
-        for (side, markers) in view.sides().iter().zip(&mut data.sides) {
-            if data.outside > data.outside_sides {
-                let cells = clusters::cells(side, clusters::spots(&mut points));
-                for cluster in clusters::join(&cells, count_max.div_ceil(5)) {
-                    markers.push(marker(locator, side, &cluster)?);
-                }
-            }
+        let markers_max = MARKERS_MAX.min(MARKERS_BYTES_MAX / (MARKER_BYTES + state.query_bytes));
+        data.add_markers(locator, &view, &mut points, markers_max)?;
+        if data.outside > data.outside_sides {
+            data.add_side_markers(locator, &view, &mut points, markers_max.div_ceil(5))?;
         }
 
         // Places outside the automatic view are listed, so that they are not overlooked.
         if !data.is_chosen && data.outside > 0 {
-            let strays = clusters::spots(&mut points).filter(|spot| !area.contains(spot.at));
-            for spot in strays.take(STRAYS_MAX.min(count_max)) {
-                let target = rows_at(locator, &[spot])?;
-                data.strays.push(Marker { pixel: view.pixel(spot.at), places: 1, target });
-            }
+            data.add_strays(locator, &view, &mut points, STRAYS_MAX.min(markers_max))?;
         }
 
         // The base map is too coarse to show at this zoom, so the places are also listed by name.
         if !data.is_chosen && shapes.is_empty() && basemap::accuracy(&view) == Accuracy::Hidden {
-            let mut spots: Vec<Spot> = clusters::spots(&mut points).collect();
-            spots.sort_by_key(|spot| spot.ends);
-            for spot in spots.into_iter().take(LISTED_MAX.min(count_max)) {
-                let target = rows_at(locator, &[spot])?;
-                if matches!(&target, Target::Rows { name, .. } if !name.is_empty()) {
-                    data.listed.push(Marker { pixel: view.pixel(spot.at), places: 1, target });
-                }
-            }
+            data.add_named_places(locator, &view, &mut points, LISTED_MAX.min(markers_max))?;
         }
         Ok(data)
+    }
+
+    fn add_markers(
+        &mut self,
+        locator: &Locator<'_>,
+        view: &View,
+        points: &mut [(u32, Point)],
+        count_max: usize,
+    ) -> Result<(), QueryError> {
+        let cells = clusters::grid_cells(view, clusters::distinct_spots(points));
+        let merged = clusters::merge_cells(&cells, count_max);
+        // If clusters had to be merged, small dots still show where their places are.
+        if merged.len() < cells.len() && cells.len() <= SPECKS_MAX {
+            self.specks = cells.iter().map(|cell| cell.pixel).collect();
+        }
+        let markers = merged.iter().map(|cluster| cluster_marker(locator, view, cluster));
+        self.markers = markers.collect::<Result<_, _>>()?;
+        Ok(())
+    }
+
+    fn add_side_markers(
+        &mut self,
+        locator: &Locator<'_>,
+        view: &View,
+        points: &mut [(u32, Point)],
+        count_max: usize,
+    ) -> Result<(), QueryError> {
+        // The sides are the strips that extend the map to the left and right on wide screens.
+        for (side, markers) in view.sides().iter().zip(&mut self.sides) {
+            let cells = clusters::grid_cells(side, clusters::distinct_spots(points));
+            for cluster in clusters::merge_cells(&cells, count_max) {
+                markers.push(cluster_marker(locator, side, &cluster)?);
+            }
+        }
+        Ok(())
+    }
+
+    fn add_strays(
+        &mut self,
+        locator: &Locator<'_>,
+        view: &View,
+        points: &mut [(u32, Point)],
+        count_max: usize,
+    ) -> Result<(), QueryError> {
+        let area = view.area();
+        let outside_view = clusters::distinct_spots(points).filter(|spot| !area.contains(spot.at));
+        for spot in outside_view.take(count_max) {
+            let target = rows_target(locator, &[spot])?;
+            self.strays.push(Marker { pixel: view.pixel(spot.at), places: 1, target });
+        }
+        Ok(())
+    }
+
+    fn add_named_places(
+        &mut self,
+        locator: &Locator<'_>,
+        view: &View,
+        points: &mut [(u32, Point)],
+        count_max: usize,
+    ) -> Result<(), QueryError> {
+        let mut spots: Vec<Spot> = clusters::distinct_spots(points).collect();
+        // The list follows the order of the table's rows.
+        spots.sort_by_key(|spot| spot.ends);
+        for spot in spots.into_iter().take(count_max) {
+            let target = rows_target(locator, &[spot])?;
+            if matches!(&target, Target::Rows { name, .. } if !name.is_empty()) {
+                self.listed.push(Marker { pixel: view.pixel(spot.at), places: 1, target });
+            }
+        }
+        Ok(())
     }
 
     /// Draws the shapes in view. Those that need a marker, or are outside, are added to `points`.
     fn add_shapes(&mut self, view: &View, shapes: &[Shape], points: &mut Vec<(u32, Point)>) {
         let area = view.area();
         let is_drawn = |shape: &&Shape| {
-            area.meets(shape.area) && shape.area.side() * view.scale >= SHAPE_PIXELS_MIN
+            area.intersects(shape.area) && shape.area.longer_side() * view.scale >= SHAPE_PIXELS_MIN
         };
         let drawn = || shapes.iter().filter(is_drawn);
         let parts = || drawn().flat_map(|shape| &shape.parts);
@@ -247,27 +295,36 @@ impl MapData {
 }
 
 /// Returns the view of all places, and that of their bulk.
-fn fit(spots: &[Point], shapes: &[Shape], [one, few, many]: [f64; 3]) -> Option<(View, View)> {
+fn fitted_views(
+    spots: &[Point],
+    shapes: &[Shape],
+    [zoom_for_one, zoom_for_few, zoom_for_many]: [f64; 3],
+) -> Option<(View, View)> {
     let areas = || spots.iter().copied().map(Area::at).chain(shapes.iter().map(|shape| shape.area));
-    let view = |bulk: Option<Area>| {
-        let inside = || areas().filter(|area| bulk.is_none_or(|bulk| bulk.meets(*area)));
+    let view_within = |bulk: Option<Area>| {
+        let inside = || areas().filter(|area| bulk.is_none_or(|bulk| bulk.intersects(*area)));
         let zoom_max = match inside().count() {
-            _ if !shapes.is_empty() => many,
-            1 => one,
-            count if count <= FEW => few,
-            _ => many,
+            _ if !shapes.is_empty() => zoom_for_many,
+            1 => zoom_for_one,
+            count if count <= FEW => zoom_for_few,
+            _ => zoom_for_many,
         };
-        Some(View::fitting(inside().reduce(Area::and)?, SIZE, MARGIN, zoom_max))
+        Some(View::fitting(inside().reduce(Area::union)?, SIZE, MARGIN, zoom_max))
     };
 
-    let whole = view(None)?;
+    let all_places = view_within(None)?;
     let centres: Vec<Point> = areas().map(Area::centre).collect();
     // Strays are left out only if that enlarges the map by two fifths.
-    let closer = view(clusters::bulk(&centres)).filter(|closer| closer.zoom >= whole.zoom + 0.5);
-    Some((whole, closer.unwrap_or(whole)))
+    let bulk_view = view_within(clusters::bulk_area(&centres))
+        .filter(|bulk_view| bulk_view.zoom >= all_places.zoom + 0.5);
+    Some((all_places, bulk_view.unwrap_or(all_places)))
 }
 
-fn marker(locator: &Locator<'_>, view: &View, cluster: &Cluster) -> Result<Marker, QueryError> {
+fn cluster_marker(
+    locator: &Locator<'_>,
+    view: &View,
+    cluster: &Cluster,
+) -> Result<Marker, QueryError> {
     let Cluster { pixel, area, places, .. } = *cluster;
     let target = if places > 1 && view.zoom < ZOOM_MAX {
         // More than five levels at once would lose the visitor.
@@ -275,22 +332,22 @@ fn marker(locator: &Locator<'_>, view: &View, cluster: &Cluster) -> Result<Marke
         let zoom = if fitted.zoom > view.zoom { fitted.zoom } else { view.zoom + 0.5 };
         Target::Closer(View::new(fitted.centre, zoom, SIZE))
     } else {
-        rows_at(locator, &cluster.members)?
+        rows_target(locator, &cluster.members)?
     };
     Ok(Marker { pixel, places, target })
 }
 
 /// Finds the name of the rows at some spots, and the filters that select them.
-fn rows_at(locator: &Locator<'_>, spots: &[Spot]) -> Result<Target, QueryError> {
+fn rows_target(locator: &Locator<'_>, spots: &[Spot]) -> Result<Target, QueryError> {
     let rows: usize = spots.iter().map(|spot| spot.rows).sum();
-    let ends: Vec<u32> = spots.iter().flat_map(|spot| spot.ends).collect();
-    let mut labels = locator.labels(&ends)?.into_iter();
+    let end_rows: Vec<u32> = spots.iter().flat_map(|spot| spot.ends).collect();
+    let mut labels = locator.labels(&end_rows)?.into_iter();
     let RowLabel { mut name, mut filters, .. } = labels.next().unwrap_or_default();
     if !name.is_empty() && labels.any(|other| other.name != name) {
         name = format!("{name} +{}", rows - 1);
     }
     if rows > 1 {
-        filters = locator.spot_filters(&ends)?;
+        filters = locator.spot_filters(&end_rows)?;
     }
-    Ok(Target::Rows { name, first: ends.first().copied().unwrap_or(0), rows, filters })
+    Ok(Target::Rows { name, first: end_rows.first().copied().unwrap_or(0), rows, filters })
 }

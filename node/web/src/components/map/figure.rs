@@ -14,7 +14,7 @@ use super::labels::{Labels, Style};
 use super::links::Links;
 use super::path::UNITS;
 use super::regions::Regions;
-use super::view::{Area, SIDE, SIZE, View, ZOOM_MAX, percentages, whole};
+use super::view::{Area, SIDE, SIZE, View, ZOOM_MAX, percentages, round_to_i32};
 use super::{basemap, card, notes};
 use crate::components::layout::Frame;
 use crate::i18n::map as msg;
@@ -36,42 +36,26 @@ const BOX_PIXELS_MIN: f64 = 7.0;
 
 /// Draws a map with its notes. Without `links`, it is a picture.
 pub(crate) fn figure(frame: &Frame, data: &MapData, links: Option<&Links>) -> Html {
-    let undrawn = html! { @for note in data.undrawn(frame) { p.rests { (note) } } };
+    let undrawn_notes = html! { @for note in data.undrawn(frame) { p.rests { (note) } } };
     let Some(view) = &data.view else {
-        return html! { div #map { (undrawn) } };
+        return html! { div #map { (undrawn_notes) } };
     };
 
     let (title, details) = data.texts(frame);
-    let offered = if data.regions.is_none() { frame.site().tiles().zip(links) } else { None };
-    let tiles = offered.filter(|(_, links)| links.has_streets).map(|(tiles, _)| tiles);
-    let is_list = data.needs_streets() && offered.is_none();
-    let has_links = links.is_some();
-
-    let drill = data.regions.as_ref().and_then(Regions::drill);
-    let linked_drill = drill.zip(links.filter(|links| links.window.is_none()));
-    let area_rows = linked_drill.map(|((name, shared), links)| (name, links.rows_with(shared)));
+    let can_offer_streets = data.regions.is_none() && links.is_some();
+    let offered_tiles = if can_offer_streets { frame.site().tiles() } else { None };
+    let shows_streets = links.is_some_and(|links| links.has_streets);
+    let tiles = if shows_streets { offered_tiles } else { None };
+    let is_list = data.needs_streets() && offered_tiles.is_none();
 
     let map = html! {
-        div.map-view id=[has_links.then_some("map-view")] {
-            @if let Some(links) = links {
-                (card::show(frame, data, view, links))
-                (controls(frame, data, view, links))
-                a.skip-part href="#map-notes" { (frame.text(msg::SKIP)) }
-            }
-            div.map-box data-view=[links.map(|links| links.view(Some(*view)))]
-                data-rows=[area_rows.as_ref().map(|(_, link)| link)] data-column=[area_rows.as_ref().map(|(name, _)| name)] {
-                svg.map role=(if links.is_some() { "group" } else { "img" })
-                    aria-label=(format!("{}: {title}", frame.text(MAP))) {
-                    (drawing(frame, data, view, links, tiles))
-                }
-            }
-        }
+        (map_view(frame, data, view, links, tiles, &title))
         div.map-notes id=[links.map(|_| "map-notes")] {
             div {
-                @if !is_list { (undrawn) }
-                (notes::outside(frame, data, links))
+                @if !is_list { (undrawn_notes) }
+                (notes::outside_notes(frame, data, links))
                 @if let Some(regions) = &data.regions { (regions.list(frame)) }
-                (notes::view(frame, data, view, tiles))
+                (notes::view_notes(frame, data, view, tiles))
                 (notes::credit(frame))
             }
             @if view.zoom >= OVERVIEW_ZOOM_MIN { (overview(frame, view)) }
@@ -83,19 +67,75 @@ pub(crate) fn figure(frame: &Frame, data: &MapData, links: Option<&Links>) -> Ht
             figcaption {
                 (title)
                 @if !details.is_empty() { p.quiet.rests { (details) } }
-                @if data.regions.is_some() { ul.legend { @for (colour, text) in data.legend(frame) {
-                    li { svg width="14" height="14" aria-hidden="true" { rect width="14" height="14" fill=(colour) {} } (text) }
-                } } }
-                @if let Some((tiles, links)) = offered { (notes::streets_button(frame, data, tiles, links)) }
+                @if data.regions.is_some() { (colour_legend(frame, data)) }
+                @if let (Some(tiles), Some(links)) = (offered_tiles, links) {
+                    (notes::streets_button(frame, data, tiles, links))
+                }
             }
             @if is_list {
                 div.listed {
-                    (notes::list(frame, data, view, links))
-                    (undrawn)
-                    details open[data.card_row().is_some()] { summary { (frame.text(msg::SHOW_SKETCH)) } div.places { (map) } }
+                    (notes::place_list(frame, data, view, links))
+                    (undrawn_notes)
+                    details open[data.card_row().is_some()] {
+                        summary { (frame.text(msg::SHOW_SKETCH)) }
+                        div.places { (map) }
+                    }
                 }
             } @else {
                 (map)
+            }
+        }
+    }
+}
+
+/// Draws the map itself, with its card and its controls if it has links.
+fn map_view(
+    frame: &Frame,
+    data: &MapData,
+    view: &View,
+    links: Option<&Links>,
+    tiles: Option<&Tiles>,
+    title: &str,
+) -> Html {
+    // From these two, the script builds the link to the rows of a municipality.
+    let mut region_rows_url = None;
+    let mut region_parameter = None;
+    if let Some((parameter, shared_filters)) = data.regions.as_ref().and_then(Regions::drill)
+        && let Some(links) = links
+        && links.window.is_none()
+    {
+        region_rows_url = Some(links.rows_with(shared_filters));
+        region_parameter = Some(parameter);
+    }
+
+    html! {
+        div.map-view id=[links.map(|_| "map-view")] {
+            @if let Some(links) = links {
+                (card::show(frame, data, view, links))
+                (controls(frame, data, view, links))
+                a.skip-part href="#map-notes" { (frame.text(msg::SKIP)) }
+            }
+            div.map-box data-view=[links.map(|links| links.view(Some(*view)))]
+                data-rows=[region_rows_url] data-column=[region_parameter] {
+                svg.map role=(if links.is_some() { "group" } else { "img" })
+                    aria-label=(format!("{}: {title}", frame.text(MAP))) {
+                    (drawing(frame, data, view, links, tiles))
+                }
+            }
+        }
+    }
+}
+
+fn colour_legend(frame: &Frame, data: &MapData) -> Html {
+    html! {
+        ul.legend {
+            @for (colour, text) in data.legend(frame) {
+                li {
+                    svg width="14" height="14" aria-hidden="true" {
+                        rect width="14" height="14" fill=(colour) {}
+                    }
+                    (text)
+                }
             }
         }
     }
@@ -141,8 +181,8 @@ fn controls(frame: &Frame, data: &MapData, view: &View, links: &Links) -> Html {
     };
     html! {
         div.map-controls role="group" aria-label=(frame.text(msg::CONTROLS)) {
-            @for (name, icon, next) in controls {
-                (control(name, icon, next.map(|next| links.view(Some(next)))))
+            @for (name, icon, next_view) in controls {
+                (control(name, icon, next_view.map(|next_view| links.view(Some(next_view)))))
             }
             (control(msg::RESET, "M4 10a6 6 0 1 0 2-4.5M5 2v4h4", data.is_chosen.then(|| links.view(None))))
         }
@@ -158,42 +198,48 @@ fn drawing(
 ) -> Html {
     if let Some(regions) = &data.regions {
         let mut labels = Labels::new(view.size);
-        basemap::add_names(view, &mut labels, 0);
+        let towns_max = 0;
+        basemap::add_names(view, &mut labels, towns_max);
         return html! { (basemap::scaled(view, &regions.shapes(view))) (labels.markup()) };
     }
 
-    let wide = view.with_sides();
-    let mut specks = String::new();
-    for (x, y) in &data.specks {
-        let x = x + view.size.0 * SIDE;
-        write!(specks, "M{} {}h0", whole(x * UNITS), whole(y * UNITS)).ok();
-    }
-    let paths =
-        [("polygons", &data.polygons.data), ("strokes", &data.lines.data), ("specks", &specks)];
-    let shapes = html! {
-        @for (class, path) in paths { @if !path.is_empty() { path class=(class) d=(path) {} } }
-    };
-
-    let percent = |part: f64| format!("{:.0}%", 100.0 * part);
+    let wide_view = view.with_sides();
+    let shapes = shape_paths(data, view);
+    let percent = |fraction: f64| format!("{:.0}%", 100.0 * fraction);
     html! {
+        // Only a map with links is extended by a strip on each side, which wide screens show.
         @if links.is_none() { (basemap::background(view, tiles)) }
         svg x=(percent(-SIDE)) width=(percent(1.0 + 2.0 * SIDE)) {
-            @if links.is_some() { (basemap::background(&wide, tiles)) }
-            (basemap::scaled(&wide, &shapes))
+            @if links.is_some() { (basemap::background(&wide_view, tiles)) }
+            (basemap::scaled(&wide_view, &shapes))
         }
-        (places(frame, data, view, &data.markers, links, tiles))
+        (markers_and_names(frame, data, view, &data.markers, links, tiles))
         @if links.is_some() {
             @for ((side, markers), x) in view.sides().iter().zip(&data.sides).zip([-SIDE, 1.0]) {
                 svg.with-sides x=(percent(x)) width=(percent(SIDE)) {
-                    (places(frame, data, side, markers, links, tiles))
+                    (markers_and_names(frame, data, side, markers, links, tiles))
                 }
             }
         }
     }
 }
 
+/// Draws the polygons, the lines and the specks, in the coordinates of the view with its sides.
+fn shape_paths(data: &MapData, view: &View) -> Html {
+    let mut specks = String::new();
+    for (x, y) in &data.specks {
+        let x = x + view.size.0 * SIDE;
+        write!(specks, "M{} {}h0", round_to_i32(x * UNITS), round_to_i32(y * UNITS)).ok();
+    }
+    let paths =
+        [("polygons", &data.polygons.data), ("strokes", &data.lines.data), ("specks", &specks)];
+    html! {
+        @for (class, path) in paths { @if !path.is_empty() { path class=(class) d=(path) {} } }
+    }
+}
+
 /// Draws the markers and the names of a view, or of one of its sides.
-fn places(
+fn markers_and_names(
     frame: &Frame,
     data: &MapData,
     view: &View,
@@ -211,7 +257,7 @@ fn places(
     let scale = if is_side {
         html! {}
     } else {
-        scale(view, &mut labels)
+        scale_bar(view, &mut labels)
     };
 
     // Tiles have their own names. Otherwise a few towns come first, to find one's way by.
@@ -226,17 +272,18 @@ fn places(
         }
     }
     if tiles.is_none() {
-        basemap::add_names(view, &mut labels, if is_side { 5 } else { 12 });
+        let towns_max = if is_side { 5 } else { 12 };
+        basemap::add_names(view, &mut labels, towns_max);
     }
 
     html! {
         (labels.markup())
         (scale)
-        g.markers { @for one in markers { (marker(frame, data, view, one, links)) } }
+        g.markers { @for marker in markers { (draw_marker(frame, data, view, marker, links)) } }
     }
 }
 
-fn marker(
+fn draw_marker(
     frame: &Frame,
     data: &MapData,
     view: &View,
@@ -244,12 +291,12 @@ fn marker(
     links: Option<&Links>,
 ) -> Html {
     let (x, y) = percentages(marker.pixel, view.size);
-    let name = notes::name(frame, marker);
+    let name = notes::marker_name(frame, marker);
     let shape = html! {
         title { (name) }
         @if marker.places > 1 {
             circle.cluster cx=(x) cy=(y) r=(TARGET_RADIUS) {}
-            text x=(x) y=(y) dy="4" { (short(marker.places)) }
+            text x=(x) y=(y) dy="4" { (abbreviate_count(marker.places)) }
         } @else {
             circle cx=(x) cy=(y) r=(TARGET_RADIUS) {}
             circle.dot cx=(x) cy=(y) r=(DOT_RADIUS) {}
@@ -270,33 +317,31 @@ fn marker(
 }
 
 /// Returns a count in at most four characters.
-fn short(count: usize) -> String {
+fn abbreviate_count(count: usize) -> String {
     if count < 1_000 { count.to_string() } else { format!("{}k", ((count + 500) / 1_000).min(999)) }
 }
 
-/// Draws a bar of a round length in a free corner. A map of a continent has no one scale.
-fn scale(view: &View, labels: &mut Labels) -> Html {
+/// Draws a bar of a round length in a free corner.
+fn scale_bar(view: &View, labels: &mut Labels) -> Html {
+    // A map of a continent has no single scale.
     if view.zoom < 2.5 {
         return html! {};
     }
 
-    // The bar is 1, 2 or 5 times a power of ten, and at most a quarter of the map's width.
-    let longest = view.pixel_kilometres() * view.size.0 / 4.0;
-    let power = 10.0_f64.powf(longest.log10().floor());
-    let steps = [5.0, 2.0].map(|step| step * power);
-    let length = steps.into_iter().find(|length| *length <= longest).unwrap_or(power);
-    let text = if length < 1.0 {
-        format!("{} m", (length * 10_000.0).round() / 10.0)
+    let kilometres = round_length_within(view.pixel_kilometres() * view.size.0 / 4.0);
+    let text = if kilometres < 1.0 {
+        format!("{} m", (kilometres * 10_000.0).round() / 10.0)
     } else {
-        format!("{length:.0} km")
+        format!("{kilometres:.0} km")
     };
 
     let (width, height) = view.size;
-    let bar = length / view.pixel_kilometres();
+    let bar_pixels = kilometres / view.pixel_kilometres();
     // A short bar still needs room for its label.
-    let side = bar.max(56.0);
-    let area_at = |(x, y): (f64, f64)| Area { least: (x, y - 20.0), greatest: (x + side, y + 2.0) };
-    let right = width - side - 8.0;
+    let room_pixels = bar_pixels.max(56.0);
+    let area_at =
+        |(x, y): (f64, f64)| Area { least: (x, y - 20.0), greatest: (x + room_pixels, y + 2.0) };
+    let right = width - room_pixels - 8.0;
     let bottom = height - 8.0;
     let corners = [(8.0, bottom), (right, bottom), (8.0, 24.0), (right, 24.0)];
     let free_corner = corners.into_iter().find(|corner| !labels.meets_marker(area_at(*corner)));
@@ -304,7 +349,7 @@ fn scale(view: &View, labels: &mut Labels) -> Html {
     labels.taken.push(area_at(start));
 
     let (x1, y) = percentages(start, view.size);
-    let (x2, _) = percentages((start.0 + bar, start.1), view.size);
+    let (x2, _) = percentages((start.0 + bar_pixels, start.1), view.size);
     html! {
         g.labels aria-hidden="true" {
             line x1=(x1) x2=(x2) y1=(y) y2=(y) {}
@@ -313,17 +358,24 @@ fn scale(view: &View, labels: &mut Labels) -> Html {
     }
 }
 
+/// Returns the greatest length up to `longest` that is 1, 2 or 5 times a power of ten.
+fn round_length_within(longest: f64) -> f64 {
+    let power = 10.0_f64.powf(longest.log10().floor());
+    let steps = [5.0, 2.0].map(|step| step * power);
+    steps.into_iter().find(|length| *length <= longest).unwrap_or(power)
+}
+
 /// Draws a small map that shows where the view is.
 fn overview(frame: &Frame, view: &View) -> Html {
-    let around = if basemap::SWEDEN.contains(view.centre) {
+    let surroundings = if basemap::SWEDEN.contains(view.centre) {
         View::fitting(*basemap::SWEDEN, OVERVIEW_SIZE, 4.0, ZOOM_MAX)
     } else {
         View::new(view.centre, 2.5, OVERVIEW_SIZE)
     };
     html! {
-        svg.map role="img" aria-label=(frame.text(msg::OVERVIEW)) width=(around.size.0) height=(around.size.1) {
-            (basemap::background(&around, None))
-            (outline_box(&around, view.area()))
+        svg.map role="img" aria-label=(frame.text(msg::OVERVIEW)) width=(surroundings.size.0) height=(surroundings.size.1) {
+            (basemap::background(&surroundings, None))
+            (outline_box(&surroundings, view.area()))
         }
     }
 }
@@ -334,7 +386,7 @@ pub(super) fn outline_box(view: &View, area: Area) -> Html {
     let (width, height) = area.size();
     let [width, height] = [width, height].map(|side| (side * view.scale).max(BOX_PIXELS_MIN));
     html! {
-        rect.area x=(whole(x - width / 2.0)) y=(whole(y - height / 2.0))
-            width=(whole(width)) height=(whole(height)) rx="1.5" {}
+        rect.area x=(round_to_i32(x - width / 2.0)) y=(round_to_i32(y - height / 2.0))
+            width=(round_to_i32(width)) height=(round_to_i32(height)) rx="1.5" {}
     }
 }

@@ -46,7 +46,7 @@ pub(super) struct Labels {
 }
 
 /// Estimates the width of a label from its letters.
-fn width(text: &str, style: Style) -> f64 {
+fn estimated_width(text: &str, style: Style) -> f64 {
     let of_letter = |letter: char| match letter {
         'i' | 'j' | 'l' | 'I' | ' ' | '.' | ',' | '\'' => 3.8,
         'f' | 'r' | 't' | '-' => 5.0,
@@ -70,7 +70,7 @@ impl Labels {
     }
 
     pub(super) fn meets_marker(&self, area: Area) -> bool {
-        self.markers.iter().any(|marker| marker.meets(area))
+        self.markers.iter().any(|marker| marker.intersects(area))
     }
 
     pub(super) fn count(&self, style: Style) -> usize {
@@ -86,15 +86,16 @@ impl Labels {
         let map = Area { least: (0.0, 0.0), greatest: self.size }.widened(-2.0);
         map.contains(area.least)
             && map.contains(area.greatest)
-            && !self.taken.iter().any(|taken| taken.meets(area))
+            && !self.taken.iter().any(|taken| taken.intersects(area))
     }
 
     /// Places a text at the first side of a point that has room.
-    pub(super) fn add(&mut self, text: &str, at: Point, style: Style) {
+    pub(super) fn add(&mut self, text: &str, point: Point, style: Style) {
         const AROUND: [(f64, f64); 4] = [(1.0, 0.0), (-1.0, 0.0), (0.0, -1.0), (0.0, 1.0)];
         let text = shorten_trimmed(text, CHARS_MAX);
-        let dot = Area::at(at).widened(TOWN_RADIUS);
+        let dot = Area::at(point).widened(TOWN_RADIUS);
         let has_dot = style == Style::Town && self.is_free(dot);
+        // A side is a direction from the point: -1, 0 or 1 on each axis.
         let (sides, gap): (&[(f64, f64)], f64) = match style {
             Style::Row => (&AROUND, 9.0),
             Style::Town if has_dot => (&AROUND, 5.0),
@@ -104,36 +105,39 @@ impl Labels {
             Style::Region => (&[(0.0, 0.0), (0.0, -1.0), (0.0, 1.0)], 10.0),
         };
 
-        let half_width = width(&text, style) / 2.0;
+        let half_width = estimated_width(&text, style) / 2.0;
         let half_height = LINE_HEIGHT / 2.0;
-        let area = |&(across, down): &(f64, f64)| {
-            let x = at.0 + across * (gap + half_width);
-            let y = at.1 + down * (gap + half_height);
+        let area_on_side = |&(across, down): &(f64, f64)| {
+            let x = point.0 + across * (gap + half_width);
+            let y = point.1 + down * (gap + half_height);
             Area {
                 least: (x - half_width, y - half_height),
                 greatest: (x + half_width, y + half_height),
             }
         };
 
-        if let Some(side) = sides.iter().find(|side| self.is_free(area(side))) {
+        if let Some(side) = sides.iter().find(|side| self.is_free(area_on_side(side))) {
             // Place names keep some distance, so that they spread over the map.
-            self.taken.push(area(side).widened(if style == Style::Row { 0.5 } else { 3.0 }));
+            let margin = if style == Style::Row { 0.5 } else { 3.0 };
+            self.taken.push(area_on_side(side).widened(margin));
             if has_dot {
                 self.taken.push(dot);
             }
-            self.placed.push(Label { text, style, at, side: *side, gap, has_dot });
+            self.placed.push(Label { text, style, at: point, side: *side, gap, has_dot });
         }
     }
 
     pub(super) fn markup(&self) -> Html {
         html! {
             g.labels aria-hidden="true" {
-                @for Label { text, style, at, side, gap, has_dot } in &self.placed {
+                @for Label { text, style, at, side: (across, down), gap, has_dot } in &self.placed {
                     @let (x, y) = percentages(*at, self.size);
+                    @let dx = across * gap;
+                    @let dy = down * (gap + LINE_HEIGHT / 2.0) + 4.0;
                     @if *has_dot { circle cx=(x) cy=(y) r=(TOWN_RADIUS) {} }
                     text.name[*style == Style::Row].region[*style == Style::Region]
-                        .after[side.0 > 0.0].before[side.0 < 0.0]
-                        x=(x) y=(y) dx=(side.0 * gap) dy=(side.1 * (gap + LINE_HEIGHT / 2.0) + 4.0) { (text) }
+                        .after[*across > 0.0].before[*across < 0.0]
+                        x=(x) y=(y) dx=(dx) dy=(dy) { (text) }
                 }
             }
         }

@@ -21,7 +21,7 @@ pub(super) const PLACE: &str = "_place";
 pub(crate) struct Links {
     /// The URL of the unfiltered table. It has a query.
     table: String,
-    kept: Vec<(String, String)>,
+    other_parameters: Vec<(String, String)>,
     /// The URL of the page with the map, if it has other parameters or another path.
     own: Option<String>,
     /// The URL of the same rows without grouping, if it is not `table`.
@@ -33,22 +33,23 @@ pub(crate) struct Links {
 }
 
 impl Links {
-    pub(crate) fn new(language: &str, page: &str, question: &TableRequest) -> Self {
-        let number = question.index().to_string();
-        let mut pairs = vec![("lang", language)];
-        if let Some(file) = question.file.as_deref() {
-            pairs.push(("_file", file));
+    pub(crate) fn new(language: &str, page: &str, table_request: &TableRequest) -> Self {
+        let table_number = table_request.index().to_string();
+        let mut table_pairs = vec![("lang", language)];
+        if let Some(file) = table_request.file.as_deref() {
+            table_pairs.push(("_file", file));
         }
-        if question.index() > 0 {
-            pairs.push(("_table", number.as_str()));
+        if table_request.index() > 0 {
+            table_pairs.push(("_table", table_number.as_str()));
         }
-        pairs.extend(question.non_empty_pairs().filter(|(name, _)| *name == "_edition"));
+        table_pairs.extend(table_request.non_empty_pairs().filter(|(name, _)| *name == "_edition"));
 
-        let others = question
+        let others = table_request
             .non_empty_pairs()
             .filter(|(name, _)| !["lang", "_edition", PARAMETER].contains(name));
-        let kept = others.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
-        Self { table: url::with_query(page, pairs), kept, ..Self::default() }
+        let other_parameters =
+            others.map(|(name, value)| (name.to_owned(), value.to_owned())).collect();
+        Self { table: url::with_query(page, table_pairs), other_parameters, ..Self::default() }
     }
 
     /// Links to a page whose URL already names the language and the table.
@@ -61,7 +62,11 @@ impl Links {
         Self { own: Some(own), ..self }
     }
 
-    fn with<'a>(&self, pairs: impl Iterator<Item = &'a (String, String)>, anchor: &str) -> String {
+    fn table_url<'a>(
+        &self,
+        pairs: impl Iterator<Item = &'a (String, String)>,
+        anchor: &str,
+    ) -> String {
         append(&self.table, pairs, anchor)
     }
 
@@ -71,14 +76,14 @@ impl Links {
     }
 
     /// Returns the URL of the figure with further parameters.
-    fn figure(&self, added: &[Parameter], anchor: &str) -> String {
+    fn figure_url(&self, added: &[Parameter], anchor: &str) -> String {
         match &self.own {
             Some(own) => append(own, added.iter(), anchor),
-            None => self.with(self.kept.iter().chain(added), anchor),
+            None => self.table_url(self.other_parameters.iter().chain(added), anchor),
         }
     }
 
-    fn map(
+    fn map_url(
         &self,
         view: Option<View>,
         has_streets: bool,
@@ -96,22 +101,22 @@ impl Links {
         if let Some(place) = place {
             added.push((PLACE.to_owned(), place.to_string()));
         }
-        self.figure(&added, anchor)
+        self.figure_url(&added, anchor)
     }
 
     /// Returns the URL of a view, or of the fitted one.
     pub(super) fn view(&self, view: Option<View>) -> String {
-        self.map(view, self.has_streets, None, "map")
+        self.map_url(view, self.has_streets, None, "map")
     }
 
     /// Like [`Self::view`], with the card of a row open, or with none.
     pub(super) fn card(&self, view: Option<View>, place: Option<u32>) -> String {
-        self.map(view, self.has_streets, place, "map-view")
+        self.map_url(view, self.has_streets, place, "map-view")
     }
 
     /// Returns the URL that shows the streets, or hides them if they are shown.
     pub(super) fn other_background(&self, view: Option<View>, place: Option<u32>) -> String {
-        self.map(view, !self.has_streets, place, "map")
+        self.map_url(view, !self.has_streets, place, "map")
     }
 
     /// Returns the URL of the rows behind a mark.
@@ -129,7 +134,7 @@ impl Links {
             return None;
         }
         let filter = drill.excluding.clone()?;
-        Some(self.figure(&[filter], "result"))
+        Some(self.figure_url(&[filter], "result"))
     }
 
     pub(super) fn target(&self, target: &Target) -> String {
@@ -137,13 +142,15 @@ impl Links {
             Target::Closer(view) => self.view(Some(*view)),
             // Nothing identifies the row, so the unfiltered table opens at it.
             Target::Rows { first, filters, .. } if filters.is_empty() => {
-                self.with([("_after".to_owned(), first.to_string())].iter(), "rows")
+                self.table_url([("_after".to_owned(), first.to_string())].iter(), "rows")
             }
             Target::Rows { filters, .. } => {
                 let is_replaced = |name: &str| filters.iter().any(|(filtered, _)| filtered == name);
-                let kept =
-                    self.kept.iter().filter(|(name, _)| name != "_after" && !is_replaced(name));
-                self.with(kept.chain(filters), "rows")
+                let unchanged = self
+                    .other_parameters
+                    .iter()
+                    .filter(|(name, _)| name != "_after" && !is_replaced(name));
+                self.table_url(unchanged.chain(filters), "rows")
             }
         }
     }

@@ -24,7 +24,7 @@ pub(super) fn counted(frame: &Frame, count: usize, noun: [Words; 2]) -> String {
 }
 
 /// Returns the name of a marker's link.
-pub(super) fn name(frame: &Frame, marker: &Marker) -> String {
+pub(super) fn marker_name(frame: &Frame, marker: &Marker) -> String {
     match &marker.target {
         Target::Closer(_) => counted(frame, marker.places, [msg::CLUSTER; 2]),
         Target::Rows { name, first, rows: 1, .. } if name.is_empty() => {
@@ -92,33 +92,39 @@ impl MapData {
     /// States everything that a picture of it leaves out.
     pub(crate) fn omissions(&self, frame: &Frame) -> Vec<String> {
         let mut notes = self.undrawn(frame);
-        notes.extend((self.outside > 0).then(|| counted(frame, self.outside, msg::OUTSIDE)));
-        notes.extend(
-            (self.polygons.is_thinned || self.lines.is_thinned)
-                .then(|| frame.text(msg::THINNED).to_owned()),
-        );
+        if self.outside > 0 {
+            notes.push(counted(frame, self.outside, msg::OUTSIDE));
+        }
+        if self.polygons.is_thinned || self.lines.is_thinned {
+            notes.push(frame.text(msg::THINNED).to_owned());
+        }
         notes
     }
 }
 
 /// Returns the URL of a place on a street map.
-pub(super) fn street_map(view: &View, place: &Marker) -> String {
+pub(super) fn street_map_url(view: &View, place: &Marker) -> String {
     let offset = (place.pixel.0 / view.size.0 - 0.5, place.pixel.1 / view.size.1 - 0.5);
     let (x, y) = view.panned(offset).position();
     format!("https://www.openstreetmap.org/?mlat={y:.5}&mlon={x:.5}&zoom=17")
 }
 
 /// Lists the places of a town, each with a link to its rows and to a street map.
-pub(super) fn list(frame: &Frame, data: &MapData, view: &View, links: Option<&Links>) -> Html {
+pub(super) fn place_list(
+    frame: &Frame,
+    data: &MapData,
+    view: &View,
+    links: Option<&Links>,
+) -> Html {
     let window = links.and_then(|links| links.window);
     html! {
         ul.place-list { @for place in &data.listed { li {
-            @let name = name(frame, place);
+            @let name = marker_name(frame, place);
             @match links {
                 Some(links) => a href=(links.target(&place.target)) target=[window] rel="nofollow" { (name) },
                 None => span { (name) },
             }
-            a.quiet href=(street_map(view, place)) target=[window] { (frame.text(msg::ON_STREET_MAP)) span.hidden { ": " (name) } }
+            a.quiet href=(street_map_url(view, place)) target=[window] { (frame.text(msg::ON_STREET_MAP)) span.hidden { ": " (name) } }
         } } }
         @if data.places > data.listed.len() {
             p.rests { (counted(frame, data.places - data.listed.len(), [msg::NOT_LISTED; 2])) }
@@ -127,8 +133,9 @@ pub(super) fn list(frame: &Frame, data: &MapData, view: &View, links: Option<&Li
 }
 
 /// States how many places are outside the view, and lists the strays.
-pub(super) fn outside(frame: &Frame, data: &MapData, links: Option<&Links>) -> Html {
-    let text = if data.is_chosen { msg::OUTSIDE } else { msg::STRAYS };
+pub(super) fn outside_notes(frame: &Frame, data: &MapData, links: Option<&Links>) -> Html {
+    let noun = if data.is_chosen { msg::OUTSIDE } else { msg::STRAYS };
+    // A wide screen also shows the sides, so the style sheet picks one of two counts.
     let counts = if links.is_some() && data.outside_sides < data.outside {
         vec![(data.outside, "rests without-sides"), (data.outside_sides, "rests with-sides")]
     } else {
@@ -138,7 +145,7 @@ pub(super) fn outside(frame: &Frame, data: &MapData, links: Option<&Links>) -> H
     html! {
         @for (count, class) in counts.into_iter().filter(|(count, _)| *count > 0) {
             p class=(class) {
-                (counted(frame, count, text))
+                (counted(frame, count, noun))
                 @if let Some(links) = links {
                     " " a href=(links.view(data.whole)) rel="nofollow" { (frame.text(msg::SHOW_ALL)) }
                 }
@@ -149,9 +156,9 @@ pub(super) fn outside(frame: &Frame, data: &MapData, links: Option<&Links>) -> H
                 @for stray in &data.strays {
                     li {
                         @if let Some(links) = links {
-                            a href=(links.target(&stray.target)) target=[links.window] rel="nofollow" { (name(frame, stray)) }
+                            a href=(links.target(&stray.target)) target=[links.window] rel="nofollow" { (marker_name(frame, stray)) }
                         } @else {
-                            (name(frame, stray))
+                            (marker_name(frame, stray))
                         }
                     }
                 }
@@ -164,13 +171,18 @@ pub(super) fn outside(frame: &Frame, data: &MapData, links: Option<&Links>) -> H
 }
 
 /// States where a close view is, and warns if the coast is imprecise or shapes are omitted.
-pub(super) fn view(frame: &Frame, data: &MapData, view: &View, tiles: Option<&Tiles>) -> Html {
+pub(super) fn view_notes(
+    frame: &Frame,
+    data: &MapData,
+    view: &View,
+    tiles: Option<&Tiles>,
+) -> Html {
     let accuracy = tiles.is_none().then(|| basemap::accuracy(view));
-    let near = basemap::nearest_town(view)
+    let nearby_town = basemap::nearest_town(view)
         .filter(|(_, distance)| view.zoom >= NEAR_ZOOM_MIN && *distance <= NEAR_KILOMETRES_MAX);
     html! {
         @if data.polygons.is_thinned || data.lines.is_thinned { p.rests { (frame.text(msg::THINNED)) } }
-        @if let Some((town, distance)) = near {
+        @if let Some((town, distance)) = nearby_town {
             p.quiet.rests {
                 (frame.text(msg::CENTRE_IS)) " " (frame.language.decimal(distance.max(1.0), 0)) " "
                 (frame.text(msg::KILOMETRES_FROM)) " " (town) "."

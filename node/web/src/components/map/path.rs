@@ -3,7 +3,7 @@
 
 use core::fmt::Write as _;
 
-use super::view::{Area, Point, View, whole};
+use super::view::{Area, Point, View, round_to_i32};
 
 /// The units of a path in a pixel. A wide screen enlarges the map.
 pub(super) const UNITS: f64 = 2.0;
@@ -43,9 +43,9 @@ impl Path {
         lines: impl IntoIterator<Item = &'a Line>,
         vertices_max: usize,
     ) -> Self {
-        let seen = view.area();
+        let view_area = view.area();
         let bounds = view.area().widened(MARGIN / view.scale);
-        let visible = lines.into_iter().filter(|line| line.area.meets(seen));
+        let visible = lines.into_iter().filter(|line| line.area.intersects(view_area));
         let in_pixels = |line: &Line| -> (Vec<Point>, bool) {
             (
                 clip(line, bounds).into_iter().map(|point| view.pixel(point)).collect(),
@@ -57,7 +57,7 @@ impl Path {
         // The tolerance starts at one pixel, and grows until the lines fit the limit.
         let mut tolerance = 1.0;
         thin(&mut lines, tolerance);
-        let count = lines.len();
+        let lines_before = lines.len();
         while lines.iter().map(|(line, _)| line.len()).sum::<usize>() > vertices_max {
             tolerance *= 1.3;
             thin(&mut lines, tolerance);
@@ -67,7 +67,7 @@ impl Path {
         for (line, is_ring) in &lines {
             write_line(&mut data, line, *is_ring);
         }
-        Self { data, is_thinned: lines.len() < count }
+        Self { data, is_thinned: lines.len() < lines_before }
     }
 
     /// Returns the data of an area, or of a small square if the area is too small to have a shape.
@@ -86,11 +86,11 @@ impl Path {
 /// Removes the vertices that are near the previous one, and the lines that this leaves no shape.
 fn thin(lines: &mut Vec<(Vec<Point>, bool)>, tolerance: f64) {
     lines.retain_mut(|(line, is_ring)| {
-        let end = line.last().copied();
+        let original_end = line.last().copied();
         line.dedup_by(|next, last| (next.0 - last.0).hypot(next.1 - last.1) < tolerance);
         // Borders must still meet.
-        if let ([_, .., last], Some(end)) = (line.as_mut_slice(), end) {
-            *last = end;
+        if let ([_, .., last], Some(original_end)) = (line.as_mut_slice(), original_end) {
+            *last = original_end;
         }
         let vertices_min = if *is_ring { 3 } else { 2 };
         line.len() >= vertices_min
@@ -99,15 +99,21 @@ fn thin(lines: &mut Vec<(Vec<Point>, bool)>, tolerance: f64) {
 
 /// Appends a line to SVG path data, with each vertex relative to the previous one.
 fn write_line(data: &mut String, line: &[Point], is_ring: bool) {
-    let mut last = (0, 0);
+    let mut previous = (0, 0);
     for (index, (x, y)) in line.iter().enumerate() {
-        let next = (whole(x * UNITS), whole(y * UNITS));
-        data.extend(['M', 'l'].get(index));
-        for step in [next.0 - last.0, next.1 - last.1] {
-            let needs_space = step >= 0 && data.ends_with(|last: char| last.is_ascii_digit());
+        let vertex = (round_to_i32(x * UNITS), round_to_i32(y * UNITS));
+        // The first vertex moves the pen, and one line command serves all the others.
+        match index {
+            0 => data.push('M'),
+            1 => data.push('l'),
+            _ => {}
+        }
+        for step in [vertex.0 - previous.0, vertex.1 - previous.1] {
+            let needs_space =
+                step >= 0 && data.ends_with(|previous: char| previous.is_ascii_digit());
             write!(data, "{}{step}", if needs_space { " " } else { "" }).ok();
         }
-        last = next;
+        previous = vertex;
     }
     if is_ring {
         data.push('z');
@@ -121,23 +127,26 @@ fn clip(line: &Line, bounds: Area) -> Vec<Point> {
         return points;
     }
 
-    // Each edge gives the distance of a point inside it.
+    // This is Sutherland and Hodgman's method. Each edge gives the distance of a point inside it.
     let edges: [&dyn Fn(Point) -> f64; 4] = [
         &|(x, _)| x - bounds.least.0,
         &|(x, _)| bounds.greatest.0 - x,
         &|(_, y)| y - bounds.least.1,
         &|(_, y)| bounds.greatest.1 - y,
     ];
-    for inside in edges {
+    for depth_inside in edges {
         let mut previous = if line.is_ring() { points.last().copied() } else { None };
         for to in core::mem::take(&mut points) {
             if let Some(from) = previous.replace(to)
-                && (inside(from) >= 0.0) != (inside(to) >= 0.0)
+                && (depth_inside(from) >= 0.0) != (depth_inside(to) >= 0.0)
             {
-                let part = inside(from) / (inside(from) - inside(to));
-                points.push((from.0 + part * (to.0 - from.0), from.1 + part * (to.1 - from.1)));
+                let crossing = depth_inside(from) / (depth_inside(from) - depth_inside(to));
+                points.push((
+                    from.0 + crossing * (to.0 - from.0),
+                    from.1 + crossing * (to.1 - from.1),
+                ));
             }
-            if inside(to) >= 0.0 {
+            if depth_inside(to) >= 0.0 {
                 points.push(to);
             }
         }

@@ -49,17 +49,20 @@ pub(crate) fn are_municipalities<'a>(
     let sample: Vec<_> = labels.step_by(count.div_ceil(SAMPLE).max(1)).collect();
     let matched = sample.iter().filter(|label| municipalities::of_label(label).is_some()).count();
 
-    let is_stated = heading.contains("kommun") || heading.contains("municip");
+    let heading_says_so = heading.contains("kommun") || heading.contains("municip");
     let has_codes = sample.iter().all(|label| {
         label.starts_with(|first: char| first.is_ascii_digit()) && label.contains(' ')
     });
 
-    matched > 1
-        && if is_stated || has_codes {
-            matched * 2 >= sample.len()
-        } else {
-            matched * 10 >= sample.len() * 8 && (count > 100 || heading == "region")
-        }
+    if matched <= 1 {
+        return false;
+    }
+    if heading_says_so || has_codes {
+        return matched * 2 >= sample.len();
+    }
+    // Towns and counties often have the names of municipalities.
+    let most_match = matched * 10 >= sample.len() * 8;
+    most_match && (count > 100 || heading == "region")
 }
 
 #[derive(Debug)]
@@ -105,17 +108,21 @@ impl MapData {
         let mut unplaced = Vec::new();
         for (code, bars) in by_code {
             match (code, bars.as_slice()) {
-                (Some(code), [bar]) => placed.extend([(code, (*bar).clone())]),
+                (Some(code), [only_bar]) => {
+                    placed.insert(code, (*only_bar).clone());
+                }
                 _ => unplaced.extend(bars.iter().map(|bar| bar.label.clone())),
             }
         }
 
         let rings = placed.keys().filter_map(|code| BORDERS.get(code)).flatten();
-        let area = rings.map(|ring| ring.area).reduce(Area::and)?;
-        let view = state.view.unwrap_or_else(|| View::fitting(area, SIZE, 4.0, 7.0));
+        let area = rings.map(|ring| ring.area).reduce(Area::union)?;
+        let margin = 4.0;
+        let zoom_max = 7.0;
+        let view = state.view.unwrap_or_else(|| View::fitting(area, SIZE, margin, zoom_max));
 
         let regions = Regions {
-            classes: classes(placed.values().collect()),
+            classes: quantile_classes(placed.values().collect()),
             ranking,
             placed,
             unplaced,
@@ -169,7 +176,7 @@ impl MapData {
 }
 
 /// Divides values into quantiles. Equal values stay together, and a few get a colour each.
-fn classes(mut bars: Vec<&Bar>) -> Vec<(Bar, Bar)> {
+fn quantile_classes(mut bars: Vec<&Bar>) -> Vec<(Bar, Bar)> {
     bars.sort_by(|one, other| {
         one.value.unwrap_or_default().total_cmp(&other.value.unwrap_or_default())
     });
@@ -177,14 +184,17 @@ fn classes(mut bars: Vec<&Bar>) -> Vec<(Bar, Bar)> {
         bars.dedup_by_key(|bar| bar.value);
     }
 
-    let mut rest = bars.as_slice();
+    let mut unclassified = bars.as_slice();
     let mut classes = Vec::new();
     for classes_left in (1..=COLOURS.len()).rev() {
-        let Some(low) = rest.first() else { break };
-        let Some(high) = rest.get(rest.len().saturating_sub(1) / classes_left) else { break };
+        let Some(low) = unclassified.first() else { break };
+        let Some(high) = unclassified.get(unclassified.len().saturating_sub(1) / classes_left)
+        else {
+            break;
+        };
         classes.push(((*low).clone(), (*high).clone()));
-        let class_size = rest.partition_point(|bar| bar.value <= high.value);
-        (_, rest) = rest.split_at(class_size);
+        let class_size = unclassified.partition_point(|bar| bar.value <= high.value);
+        (_, unclassified) = unclassified.split_at(class_size);
     }
     classes
 }
@@ -201,10 +211,12 @@ impl Regions {
         // The classes are spread over the whole palette. A single class gets the first colour if
         // its value is zero, and otherwise the third.
         let class = self.classes.partition_point(|(_, high)| high.value < bar.value);
-        let spread =
-            (class * (COLOURS.len() - 1)).checked_div(self.classes.len().saturating_sub(1));
-        let only = if bar.value == Some(0.0) { 0 } else { 2 };
-        COLOURS.get(spread.unwrap_or(only)).unwrap_or(&NO_COLOUR)
+        let palette_index = match self.classes.len() {
+            0 | 1 if bar.value == Some(0.0) => 0,
+            0 | 1 => 2,
+            classes => class * (COLOURS.len() - 1) / (classes - 1),
+        };
+        COLOURS.get(palette_index).unwrap_or(&NO_COLOUR)
     }
 
     /// Returns the parameter that selects an area by its label, and the filters that all areas share. A link
@@ -220,14 +232,14 @@ impl Regions {
 
     pub(super) fn shapes(&self, view: &View) -> Html {
         let area = view.area();
-        let seen: Vec<_> = BORDERS
+        let in_view: Vec<_> = BORDERS
             .iter()
-            .filter(|(_, lines)| lines.iter().any(|line| line.area.meets(area)))
+            .filter(|(_, lines)| lines.iter().any(|line| line.area.intersects(area)))
             .collect();
         // Large municipalities use what the small ones leave.
-        let vertices_max = 2 * VERTICES_MAX / seen.len().max(100);
+        let vertices_max = 2 * VERTICES_MAX / in_view.len().max(100);
         let mut by_colour: BTreeMap<_, Vec<_>> = BTreeMap::new();
-        for (code, lines) in seen {
+        for (code, lines) in in_view {
             let bar = self.placed.get(code);
             let colour = bar.map_or(NO_COLOUR, |bar| self.colour(bar));
             let path = Path::at_least_a_dot(view, lines, vertices_max);

@@ -179,7 +179,7 @@ fn the_background_is_small_at_any_zoom() {
 /// Returns the areas that the texts cover, without the dots of towns.
 fn text_areas(labels: &Labels) -> Vec<Area> {
     // The boxes have a margin of three pixels, and the dots are smaller than that.
-    let boxes = labels.taken.iter().filter(|area| area.side() > 6.0);
+    let boxes = labels.taken.iter().filter(|area| area.longer_side() > 6.0);
     boxes.map(|area| area.widened(-3.0)).collect()
 }
 
@@ -195,7 +195,7 @@ fn names_do_not_overlap() {
     assert!(labels.taken.len() > towns);
     let texts = text_areas(&labels);
     for (index, text) in texts.iter().enumerate() {
-        assert!(!texts[..index].iter().any(|earlier| earlier.meets(*text)));
+        assert!(!texts[..index].iter().any(|earlier| earlier.intersects(*text)));
     }
 }
 

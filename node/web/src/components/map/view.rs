@@ -35,7 +35,7 @@ pub(super) fn project((longitude, latitude): Position) -> Point {
 
 /// Rounds a number of pixels or tiles.
 #[expect(clippy::cast_possible_truncation, reason = "the cast saturates, and maps are small")]
-pub(super) fn whole(number: f64) -> i32 {
+pub(super) fn round_to_i32(number: f64) -> i32 {
     number.round() as i32
 }
 
@@ -52,10 +52,10 @@ impl Area {
     }
 
     pub(super) fn around(points: impl IntoIterator<Item = Point>) -> Option<Self> {
-        points.into_iter().map(Self::at).reduce(Self::and)
+        points.into_iter().map(Self::at).reduce(Self::union)
     }
 
-    pub(super) fn and(self, other: Self) -> Self {
+    pub(super) fn union(self, other: Self) -> Self {
         Self {
             least: (self.least.0.min(other.least.0), self.least.1.min(other.least.1)),
             greatest: (
@@ -81,11 +81,11 @@ impl Area {
     }
 
     /// Returns the length of its longer side.
-    pub(super) fn side(self) -> f64 {
+    pub(super) fn longer_side(self) -> f64 {
         self.size().0.max(self.size().1)
     }
 
-    pub(super) fn meets(self, other: Self) -> bool {
+    pub(super) fn intersects(self, other: Self) -> bool {
         self.least.0 <= other.greatest.0
             && other.least.0 <= self.greatest.0
             && self.least.1 <= other.greatest.1
@@ -93,7 +93,7 @@ impl Area {
     }
 
     pub(super) fn contains(self, point: Point) -> bool {
-        self.meets(Self::at(point))
+        self.intersects(Self::at(point))
     }
 }
 
@@ -134,7 +134,7 @@ impl View {
 
     /// Returns the text that [`View::parse`] reads, exact to a pixel.
     pub(super) fn parameter(&self) -> String {
-        let decimals = usize::try_from(whole(self.scale.log10()) - 1).unwrap_or(0);
+        let decimals = usize::try_from(round_to_i32(self.scale.log10()) - 1).unwrap_or(0);
         let (longitude, latitude) = self.position();
         format!(
             "{},{latitude:.decimals$},{longitude:.decimals$}",

@@ -29,12 +29,16 @@ const POINTS_NAMED_MAX: usize = 8;
 /// The maximum number of decimals. A float has noise beyond them.
 const DECIMALS_MAX: usize = 9;
 
-/// The lengths of the year, the month and the day at the start of a label, and the rest of a label
-/// with which such a period begins.
+/// The lengths of the year, the month and the day at the start of a label.
+const YEAR_LENGTH: usize = 4;
+const MONTH_LENGTH: usize = 7;
+const DAY_LENGTH: usize = 10;
+
+/// The length of each kind of period, and the rest of a label with which such a period begins.
 const PERIODS: [(usize, &[&str]); 3] = [
-    (4, &["-01", "M01", "-K1", "K1", "-Q1", "Q1", "-01-01"]),
-    (7, &["", "-01"]),
-    (10, &["", " 00:00"]),
+    (YEAR_LENGTH, &["-01", "M01", "-K1", "K1", "-Q1", "Q1", "-01-01"]),
+    (MONTH_LENGTH, &["", "-01"]),
+    (DAY_LENGTH, &["", " 00:00"]),
 ];
 
 /// The days that the rows of a chart cover.
@@ -96,7 +100,7 @@ impl Caption {
         chart.constants.retain(|(key, _)| key != columns::FILE);
         Self {
             language,
-            decimals: decimals(&chart, chart.operation),
+            decimals: decimals_to_show(&chart, chart.operation),
             has_sums: matches!(chart.operation, Operation::Sum | Operation::Count),
             names_periods: chart.joined_dates.is_some(),
             chart,
@@ -132,7 +136,7 @@ impl Caption {
         let values = self.chart.series.iter().flat_map(|series| series.values.iter().copied());
         let is_incomplete =
             |index| self.chart.series.iter().any(|series| series.incomplete.contains(&index));
-        let bar = |(index, (label, value)): (usize, (&String, _))| Bar {
+        let to_bar = |(index, (label, value)): (usize, (&String, _))| Bar {
             label: self.label(label),
             value,
             text: self.value(value),
@@ -148,14 +152,14 @@ impl Caption {
             title: self.title(),
             details: self.details(),
             headings: [self.chart.along.clone(), self.measured()],
-            bars: self.chart.labels.iter().zip(values).enumerate().map(bar).collect(),
+            bars: self.chart.labels.iter().zip(values).enumerate().map(to_bar).collect(),
         }
     }
 
     /// Makes it the caption of groups of this many rows, whose values come from `operation`.
     pub(super) fn of_groups(self, rows: usize, operation: Operation, names_periods: bool) -> Self {
         Self {
-            decimals: decimals(&self.chart, operation),
+            decimals: decimals_to_show(&self.chart, operation),
             has_sums: operation == Operation::Sum,
             grouped_rows: Some(rows),
             names_periods,
@@ -167,13 +171,13 @@ impl Caption {
         words.text(self.language)
     }
 
-    fn count(&self, count: usize) -> String {
+    fn format_count(&self, count: usize) -> String {
         self.language.number(u64::try_from(count).unwrap_or(u64::MAX))
     }
 
     /// Returns the publisher's title, or else the subject.
     pub(super) fn title(&self) -> String {
-        self.chart.title.as_deref().map_or_else(|| self.subject(), name)
+        self.chart.title.as_deref().map_or_else(|| self.subject(), shorten_name)
     }
 
     /// Returns what is drawn, such as "Sum of Amount by month".
@@ -190,15 +194,17 @@ impl Caption {
             _ => None,
         };
 
-        let along = period
-            .map(|words| self.text(words).to_owned())
-            .or_else(|| Some(format!("{} {}", self.text(msg::BY), heading(&chart.along)?)));
+        let by_axis = match period {
+            Some(words) => Some(self.text(words).to_owned()),
+            None => column_heading(&chart.along)
+                .map(|column| format!("{} {column}", self.text(msg::BY))),
+        };
         let by = chart
             .by
             .as_deref()
-            .and_then(heading)
+            .and_then(column_heading)
             .map(|by| format!("{} {by}", self.text(general::AND)));
-        [Some(self.measured()), along, by].into_iter().flatten().collect::<Vec<_>>().join(" ")
+        [Some(self.measured()), by_axis, by].into_iter().flatten().collect::<Vec<_>>().join(" ")
     }
 
     /// Names the operation, the measure and its unit.
@@ -206,7 +212,7 @@ impl Caption {
         let Some(measure) = &self.chart.measure else {
             return self.text(general::NUMBER_OF_ROWS).to_owned();
         };
-        let unit = self.chart.unit.as_ref().map(|unit| format!("({})", name(unit)));
+        let unit = self.chart.unit.as_ref().map(|unit| format!("({})", shorten_name(unit)));
         let unit = unit.filter(|unit| !measure.contains(unit));
 
         let operation = match self.chart.operation {
@@ -216,7 +222,7 @@ impl Caption {
             _ => None,
         };
 
-        let measure = name(if measure == dela_tables::UNNAMED_MEASURE {
+        let measure = shorten_name(if measure == dela_tables::UNNAMED_MEASURE {
             self.text(msg::VALUE)
         } else {
             measure
@@ -240,73 +246,92 @@ impl Caption {
         if chart.title.is_some() {
             sentences.push(format!("{}.", self.subject()));
         }
-        sentences.extend(self.list(msg::FILE_LINES, &chart.file_lines));
+        sentences.extend(self.list_sentence(msg::FILE_LINES, &chart.file_lines));
         if chart.operation == Operation::Each && self.grouped_rows.is_none() {
             sentences.push(self.text(msg::AS_IN_FILE).to_owned());
         }
 
         let mut fixed = [&*chart.only, &*chart.constants].concat();
         // A column that is masked in every row selects nothing.
-        fixed.retain(|pair| pair.1 != MASK || chart.only.contains(pair));
+        fixed.retain(|pair @ (_, value)| value != MASK || chart.only.contains(pair));
         sentences.extend(selection(self.language, &fixed, self.query.as_ref()));
 
         if !chart.units.is_empty() {
             let units = chart
                 .units
                 .iter()
-                .map(|(column, unit)| format!("{} ({})", name(column), name(unit)));
+                .map(|(column, unit)| format!("{} ({})", shorten_name(column), shorten_name(unit)));
             let units = units.collect::<Vec<_>>().join("; ");
             sentences.push(format!("{} {units}.", self.text(msg::UNITS_DIFFER)));
         }
 
-        let joined = chart.joined_dates.iter().map(|(first, last)| (&chart.along, first, last));
-        let mixed = chart.mixed_periods.iter().map(|(column, first, last)| (column, first, last));
-        // Bars of sums have no other word about time.
-        let is_undated = chart.step.is_none() && chart.mixed_periods.is_none() && self.has_sums;
-        let observed = if is_undated { self.observed_periods.as_ref() } else { None };
-        if let Some(periods) = self.stated_periods.as_ref().or(observed) {
-            sentences.push(format!("{} {periods}.", self.text(multi_file::PERIODS)));
-        } else {
-            for (column, first, last) in joined.chain(mixed) {
-                let label = self.text(msg::DATES_IN);
-                let column = column_name(column);
-                sentences.push(format!("{label} {column}: {} – {}.", name(first), name(last)));
-            }
-        }
+        sentences.extend(self.period_sentences());
 
         let count = self.grouped_rows.unwrap_or(chart.rows);
         let rows = self.text(if count == 1 { general::ROW } else { general::ROWS });
-        sentences.push(format!("{} {} {rows}.", self.text(msg::RESTS_ON), self.count(count)));
+        sentences.push(format!(
+            "{} {} {rows}.",
+            self.text(msg::RESTS_ON),
+            self.format_count(count)
+        ));
         sentences.extend(self.omissions());
         sentences.extend(self.incomplete_points());
         sentences.join(" ")
     }
 
+    /// Returns the periods that the chart covers, or else the range of each column of dates.
+    fn period_sentences(&self) -> Vec<String> {
+        let chart = &self.chart;
+        // Bars of sums have no other word about time.
+        let is_undated = chart.step.is_none() && chart.mixed_periods.is_none() && self.has_sums;
+        let observed = if is_undated { self.observed_periods.as_ref() } else { None };
+        if let Some(periods) = self.stated_periods.as_ref().or(observed) {
+            return vec![format!("{} {periods}.", self.text(multi_file::PERIODS))];
+        }
+
+        let date_range = |column: &str, first: &str, last: &str| {
+            let label = self.text(msg::DATES_IN);
+            let column = column_name(column);
+            format!("{label} {column}: {} – {}.", shorten_name(first), shorten_name(last))
+        };
+        let mut sentences = Vec::new();
+        if let Some((first, last)) = &chart.joined_dates {
+            sentences.push(date_range(&chart.along, first, last));
+        }
+        if let Some((column, first, last)) = &chart.mixed_periods {
+            sentences.push(date_range(column, first, last));
+        }
+        sentences
+    }
+
     /// Returns the sentence that names the points of lines whose sums lack a part. Bars have notes.
     fn incomplete_points(&self) -> Option<String> {
         let chart = &self.chart;
+        // Only lines have a step. Bars have notes of their own.
         chart.step?;
         let mut points = Vec::new();
         for line in &chart.series {
             for label in line.incomplete.iter().filter_map(|place| chart.labels.get(*place)) {
                 points.push(match &line.name {
-                    Some(own) => format!("{} ({})", self.label(label), name(own)),
+                    Some(line_name) => {
+                        format!("{} ({})", self.label(label), shorten_name(line_name))
+                    }
                     None => self.label(label),
                 });
             }
         }
 
         if points.len() > POINTS_NAMED_MAX {
-            let more = format!("+{}", self.count(points.len() - POINTS_NAMED_MAX));
+            let more = format!("+{}", self.format_count(points.len() - POINTS_NAMED_MAX));
             points.splice(POINTS_NAMED_MAX.., [more]);
         }
-        self.list(msg::INCOMPLETE_POINTS, &points)
+        self.list_sentence(msg::INCOMPLETE_POINTS, &points)
     }
 
     /// Returns a sentence that lists some texts, if there are any.
-    fn list(&self, label: Words, texts: &[String]) -> Option<String> {
+    fn list_sentence(&self, label: Words, texts: &[String]) -> Option<String> {
         let texts: Vec<String> =
-            texts.iter().map(|text| name(text.trim_end_matches('.'))).collect();
+            texts.iter().map(|text| shorten_name(text.trim_end_matches('.'))).collect();
         (!texts.is_empty()).then(|| format!("{} {}.", self.text(label), texts.join("; ")))
     }
 
@@ -326,8 +351,8 @@ impl Caption {
             None => (msg::LARGEST, chart.labels.len()),
         };
         if shown < chart.found {
-            let shown = self.count(shown);
-            let found = self.count(chart.found);
+            let shown = self.format_count(shown);
+            let found = self.format_count(chart.found);
             sentences.push(format!(
                 "{} {shown} {} {found}.",
                 self.text(label),
@@ -335,12 +360,14 @@ impl Caption {
             ));
         }
 
-        sentences.extend(self.list(msg::COLUMNS_LEFT_OUT, &chart.columns_left_out));
+        sentences.extend(self.list_sentence(msg::COLUMNS_LEFT_OUT, &chart.columns_left_out));
         if chart.totals_left_out > 0 {
             let mut names: Vec<String> =
-                chart.total_names.iter().map(|total| name(total)).collect();
+                chart.total_names.iter().map(|total| shorten_name(total)).collect();
             let more = chart.totals_left_out.saturating_sub(names.len());
-            names.extend((more > 0).then(|| format!("+{}", self.count(more))));
+            if more > 0 {
+                names.push(format!("+{}", self.format_count(more)));
+            }
             sentences.push(format!("{} {}.", self.text(msg::TOTALS_LEFT_OUT), names.join("; ")));
         }
 
@@ -356,7 +383,7 @@ impl Caption {
             (without_label, chart.rows_without_label),
         ];
         for (label, count) in counts.into_iter().filter(|(_, count)| *count > 0) {
-            sentences.push(format!("{} {}.", self.text(label), self.count(count)));
+            sentences.push(format!("{} {}.", self.text(label), self.format_count(count)));
         }
         sentences
     }
@@ -368,7 +395,7 @@ impl Caption {
 
     pub(super) fn series_name(&self, series: &ChartSeries) -> String {
         match &series.name {
-            Some(own) => name(own),
+            Some(name) => shorten_name(name),
             None if self.chart.by.is_some() => self.text(msg::OTHERS).to_owned(),
             None => self.measured(),
         }
@@ -377,81 +404,104 @@ impl Caption {
     /// Formats the label of a bar or a position.
     pub(super) fn label(&self, label: &str) -> String {
         let language = self.language;
-        let formatted = match (self.chart.step, label.split_once("-Q")) {
-            (None | Some(Step::Number), _) | (Some(Step::Year), None) => None,
-            (Some(Step::Month | Step::Year), _) if !self.names_periods => None,
-            (Some(Step::Month | Step::Year), Some((year, quarter))) => {
+        let formatted = match self.chart.step {
+            Some(Step::Month | Step::Year) if !self.names_periods => None,
+            Some(Step::Month | Step::Year)
+                if let Some((year, quarter)) = label.split_once("-Q") =>
+            {
                 Some(format!("{}{quarter} {year}", self.text(msg::QUARTER)))
             }
-            (Some(Step::Month), None) => {
-                Day::parse(&format!("{label}-01")).map(|day| day.month(language))
-            }
-            (Some(Step::Day | Step::Hour), _) => Day::parse(label).map(|day| {
-                let time = label.get(10..).unwrap_or_default();
+            Some(Step::Month) => Day::parse(&format!("{label}-01")).map(|day| day.month(language)),
+            Some(Step::Day | Step::Hour) => Day::parse(label).map(|day| {
+                let time = label.get(DAY_LENGTH..).unwrap_or_default();
                 format!("{} {}{time}", day.short(language), day.year())
             }),
+            Some(Step::Year | Step::Number) | None => None,
         };
-        formatted.unwrap_or_else(|| name(label))
+        formatted.unwrap_or_else(|| shorten_name(label))
     }
 
     /// Chooses the labels below a line chart: the beginnings of years, months or days, if the chart
     /// spans several.
     pub(super) fn marks(&self) -> Vec<Mark> {
-        let language = self.language;
         let labels = &self.chart.labels;
+        let starts_with_year = |label: &String| {
+            label.get(..YEAR_LENGTH).is_some_and(|year| year.parse::<u16>().is_ok())
+        };
         // With irregular dates, the first date of a year may be far from its beginning.
-        let has_periods = matches!(self.chart.step, Some(Step::Month | Step::Day | Step::Hour))
-            && self.chart.positions.is_empty()
-            && labels
-                .iter()
-                .all(|label| label.get(..4).is_some_and(|year| year.parse::<u16>().is_ok()));
+        let has_regular_dates =
+            matches!(self.chart.step, Some(Step::Month | Step::Day | Step::Hour))
+                && self.chart.positions.is_empty()
+                && labels.iter().all(starts_with_year);
         // The file's own `2025-01` may be a week, and so is not named as a month.
-        let is_written = self.chart.step == Some(Step::Month) && !self.names_periods;
+        let marks_only_years = self.chart.step == Some(Step::Month) && !self.names_periods;
 
-        for (end, rests) in
-            PERIODS.into_iter().filter(|(end, _)| has_periods && (*end == 4 || !is_written))
-        {
-            let period = |place: usize| labels.get(place).and_then(|label| label.get(..end));
-            let begins = |(place, label): &(usize, &String)| match place.checked_sub(1) {
-                Some(before) => period(before) != period(*place),
-                None => label.get(end..).is_some_and(|rest| rests.contains(&rest)),
-            };
-            let name = |label: &String| match end {
-                4 => label.get(..4).map(str::to_owned),
-                7 => Day::parse(&format!("{}-01", label.get(..7)?)).map(|day| day.month(language)),
-                _ => Day::parse(label).map(|day| format!("{} {}", day.short(language), day.year())),
-            };
-
-            let marks = labels.iter().enumerate().filter(begins);
-            let marks: Vec<Mark> =
-                marks.filter_map(|(place, label)| Some((place, name(label)?))).collect();
-            if marks.len() > 2 {
-                return thinned(marks);
+        if has_regular_dates {
+            for (period_length, opening_suffixes) in PERIODS {
+                if marks_only_years && period_length != YEAR_LENGTH {
+                    continue;
+                }
+                let marks = self.period_beginnings(period_length, opening_suffixes);
+                if marks.len() > 2 {
+                    return thinned(marks);
+                }
             }
         }
 
         let marks = labels.iter().enumerate().map(|(place, label)| (place, self.label(label)));
         thinned(marks.collect())
     }
+
+    /// Returns a mark at each label that begins a period of one of the kinds in [`PERIODS`].
+    fn period_beginnings(&self, period_length: usize, opening_suffixes: &[&str]) -> Vec<Mark> {
+        let mut marks = Vec::new();
+        let mut previous_label: Option<&str> = None;
+        for (place, label) in self.chart.labels.iter().enumerate() {
+            let begins_period = match previous_label {
+                Some(previous) => previous.get(..period_length) != label.get(..period_length),
+                None => label
+                    .get(period_length..)
+                    .is_some_and(|suffix| opening_suffixes.contains(&suffix)),
+            };
+            if begins_period && let Some(name) = self.period_name(label, period_length) {
+                marks.push((place, name));
+            }
+            previous_label = Some(label);
+        }
+        marks
+    }
+
+    fn period_name(&self, label: &str, period_length: usize) -> Option<String> {
+        match period_length {
+            YEAR_LENGTH => label.get(..YEAR_LENGTH).map(str::to_owned),
+            MONTH_LENGTH => {
+                let first_day = Day::parse(&format!("{}-01", label.get(..MONTH_LENGTH)?))?;
+                Some(first_day.month(self.language))
+            }
+            _ => {
+                Day::parse(label).map(|day| format!("{} {}", day.short(self.language), day.year()))
+            }
+        }
+    }
 }
 
 /// Returns the sentence with the fixed values, and the reader's filters that do not repeat one.
 pub(crate) fn selection(
     language: Language,
-    only: &[(String, String)],
+    fixed_values: &[(String, String)],
     query: Option<&Query>,
 ) -> Option<String> {
-    let fixed = only.iter().map(|(column, value)| Filter {
+    let fixed = fixed_values.iter().map(|(column, value)| Filter {
         column: column.clone(),
         comparison: Comparison::Exact,
         value: value.clone(),
     });
     let mut conditions = Vec::new();
     for filter in fixed.chain(query.iter().flat_map(|query| query.filters.clone())) {
-        let is_plain = heading(&filter.column).is_none()
+        let shows_value_alone = column_heading(&filter.column).is_none()
             && matches!(filter.comparison, Comparison::Exact | Comparison::In);
-        let text = if is_plain {
-            name(&filter.value.replace(BETWEEN, ", "))
+        let text = if shows_value_alone {
+            shorten_name(&filter.value.replace(BETWEEN, ", "))
         } else {
             condition(language, &filter)
         };
@@ -462,7 +512,7 @@ pub(crate) fn selection(
 
     let search = query.map_or("", |query| query.search.trim());
     if !search.is_empty() {
-        conditions.push(format!("{} {}", msg::ROW_CONTAINS.text(language), name(search)));
+        conditions.push(format!("{} {}", msg::ROW_CONTAINS.text(language), shorten_name(search)));
     }
 
     if conditions.is_empty() {
@@ -472,7 +522,7 @@ pub(crate) fn selection(
 }
 
 /// Returns the name of a column, unless it has only a number.
-fn heading(key: &str) -> Option<String> {
+fn column_heading(key: &str) -> Option<String> {
     key.strip_prefix("column_")
         .is_none_or(|rest| rest.parse::<u16>().is_err())
         .then(|| column_name(key))
@@ -508,33 +558,41 @@ pub(crate) fn condition(language: Language, filter: &Filter) -> String {
                 ),
                 None => values.to_owned(),
             };
-            return format!("{column}: {}", name(&listed));
+            return format!("{column}: {}", shorten_name(&listed));
         }
         Comparison::NotIn => msg::IS_NONE_OF.text(language),
         Comparison::Matches => match any_case_text(&filter.value) {
             Some(text) => {
-                return format!("{column} = {} ({})", name(&text), groups::ANY_CASE.text(language));
+                return format!(
+                    "{column} = {} ({})",
+                    shorten_name(&text),
+                    groups::ANY_CASE.text(language)
+                );
             }
             None => msg::MATCHES.text(language),
         },
         Comparison::IsNull => return format!("{column} {}", msg::IS_EMPTY.text(language)),
         Comparison::IsNotNull => return format!("{column} {}", msg::HAS_VALUE.text(language)),
     };
-    format!("{column} {relation} {}", name(&filter.value.replace(BETWEEN, ", ")))
+    format!("{column} {relation} {}", shorten_name(&filter.value.replace(BETWEEN, ", ")))
 }
 
 /// The added column of periods has the same name for people in both languages.
 fn column_name(key: &str) -> String {
-    name(if key == columns::PERIOD { multi_file::PERIOD.text(Language::English) } else { key })
+    shorten_name(if key == columns::PERIOD {
+        multi_file::PERIOD.text(Language::English)
+    } else {
+        key
+    })
 }
 
-fn name(text: &str) -> String {
+fn shorten_name(text: &str) -> String {
     shorten_trimmed(text, NAME_CHARS_MAX)
 }
 
 /// Returns the number of decimals to show: all of a cell or a sum, and about three significant
 /// digits of an average.
-fn decimals(chart: &Chart, operation: Operation) -> usize {
+fn decimals_to_show(chart: &Chart, operation: Operation) -> usize {
     let values = || chart.series.iter().flat_map(|series| series.values.iter().copied().flatten());
     let is_exact = |decimals: &usize| {
         values().all(|value| {
@@ -542,16 +600,17 @@ fn decimals(chart: &Chart, operation: Operation) -> usize {
             (rounded - value).abs() <= value.abs() * 1e-13
         })
     };
-    let exact = (0..DECIMALS_MAX).find(is_exact);
-    let rounded = match values().map(f64::abs).fold(0.0, f64::max) {
+    let exact_decimals = (0..DECIMALS_MAX).find(is_exact);
+    // An average keeps about three significant digits.
+    let readable = match values().map(f64::abs).fold(0.0, f64::max) {
         1_000.0.. => 0,
         10.0.. => 1,
         1.0.. => 2,
         _ => 4,
     };
     match operation {
-        Operation::Mean | Operation::Median => exact.unwrap_or(rounded).min(rounded),
-        Operation::Sum => exact.unwrap_or_else(|| rounded.max(2)),
-        _ => exact.unwrap_or(DECIMALS_MAX),
+        Operation::Mean | Operation::Median => exact_decimals.unwrap_or(readable).min(readable),
+        Operation::Sum => exact_decimals.unwrap_or_else(|| readable.max(2)),
+        _ => exact_decimals.unwrap_or(DECIMALS_MAX),
     }
 }

@@ -24,7 +24,7 @@ use crate::i18n::{general, groups as msg, multi_file, picture};
 use crate::public::table::cells::aggregate_text;
 use crate::public::table::listing::{GROUPS_BYTES_MAX, Listing};
 use crate::public::table::sheet::TableView;
-use crate::public::table::{cut, keep_refusal};
+use crate::public::table::{keep_refusal, truncate};
 
 /// The most columns: five years of months.
 const COLUMNS_MAX: usize = 60;
@@ -61,7 +61,7 @@ struct Heading {
 }
 
 /// The groups of one query, each with its values of the grouping columns.
-struct Answered {
+struct GroupedAmounts {
     groups: Vec<(Vec<String>, Option<Amount>)>,
     is_meaningful: bool,
 }
@@ -91,10 +91,11 @@ impl Source<'_> {
     }
 
     /// Returns `None` if the groups are too many. Those by one column that is no time come largest first.
-    fn answer(&self, groups: &[&GroupBy]) -> Result<Option<Answered>, TableError> {
+    fn grouped_amounts(&self, groups: &[&GroupBy]) -> Result<Option<GroupedAmounts>, TableError> {
         let Query { filters, search, .. } = self.listing.request.query.clone();
         let is_ranked = matches!(groups, [only] if !self.is_time(only));
-        let sort = is_ranked.then(|| (self.aggregate.key(), true));
+        let descends = true;
+        let sort = is_ranked.then(|| (self.aggregate.key(), descends));
         let mut request =
             Request::from(Query { filters, search, sort, limit: usize::MAX, ..Query::default() });
         request.groups = groups.iter().copied().cloned().collect();
@@ -112,21 +113,28 @@ impl Source<'_> {
         let Some(measure) = cursor.fields().get(groups.len()).cloned() else { return Ok(None) };
         let Some(batch) = cursor.into_batch(GROUPS_BYTES_MAX)? else { return Ok(None) };
 
-        let read = |row: usize| {
-            let mut cells: Vec<String> = batch.table().row(row).map(str::to_owned).collect();
-            let cell = cells.pop().unwrap_or_default();
+        // A row has the values of the grouping columns, and then the aggregate.
+        let read_group = |row: usize| {
+            let mut values: Vec<String> = batch.table().row(row).map(str::to_owned).collect();
+            let cell = values.pop().unwrap_or_default();
             let is_incomplete =
                 batch.places().get(row).is_some_and(|place| measure.is_incomplete_at(*place));
-            let texts =
-                aggregate_text(self.sheet, &measure, &cell).zip(plain_number(&measure, &cell));
-            (cells, texts.map(|(shown, plain)| Amount { shown, plain, is_incomplete }))
+            let amount = match (
+                aggregate_text(self.sheet, &measure, &cell),
+                plain_number(&measure, &cell),
+            ) {
+                (Some(shown), Some(plain)) => Some(Amount { shown, plain, is_incomplete }),
+                _ => None,
+            };
+            (values, amount)
         };
-        Ok(Some(Answered { groups: (0..batch.table().rows()).map(read).collect(), is_meaningful }))
+        let groups = (0..batch.table().rows()).map(read_group).collect();
+        Ok(Some(GroupedAmounts { groups, is_meaningful }))
     }
 
     fn headings(&self, group: &GroupBy) -> Result<Option<Vec<Heading>>, TableError> {
         let Some(field) = self.sheet.table.field(&group.column) else { return Ok(None) };
-        let Some(Answered { groups, is_meaningful }) = self.answer(&[group])? else {
+        let Some(GroupedAmounts { groups, is_meaningful }) = self.grouped_amounts(&[group])? else {
             return Ok(None);
         };
         let heading = |(values, total): (Vec<String>, Option<Amount>)| {
@@ -150,13 +158,13 @@ impl Source<'_> {
         Ok(Some(groups.into_iter().map(heading).collect()))
     }
 
-    fn name(&self, group: &GroupBy) -> String {
+    fn group_name(&self, group: &GroupBy) -> String {
         match (group.period, self.sheet.table.field(&group.column)) {
             (Some(period), _) => {
                 aggregate::period_name(period).text(self.sheet.language).to_owned()
             }
             (None, Some(field)) => self.sheet.title(field),
-            (None, None) => cut(&group.column),
+            (None, None) => truncate(&group.column),
         }
     }
 
@@ -190,6 +198,7 @@ pub(crate) fn measure(listing: &Listing) -> Option<&Field> {
     let sorted_by = query.sort.as_ref().map(|(column, _)| column.as_str());
     let is_amount =
         |field: &&Field| field.aggregate().is_some() && field.column().kind() == Kind::Number;
+    // The amount that the result is sorted by goes before the first.
     listing.fields.iter().filter(is_amount).min_by_key(|field| Some(field.key()) != sorted_by)
 }
 
@@ -202,43 +211,48 @@ impl CrossTable {
             return Ok(None);
         };
         let source = Source { sheet, listing, aggregate };
-        let Some((mut rows, mut columns)) = source.headings(first)?.zip(source.headings(second)?)
+        let (Some(mut rows), Some(mut columns)) =
+            (source.headings(first)?, source.headings(second)?)
         else {
             return Ok(None);
         };
 
         // Time runs across, if it fits.
-        let mut down = first;
-        let mut across = second;
-        let prefers_turned = source.is_time(first) && !source.is_time(second);
-        if columns.len() > COLUMNS_MAX || (prefers_turned && rows.len() <= COLUMNS_MAX) {
+        let mut row_group = first;
+        let mut column_group = second;
+        let has_time_down = source.is_time(first) && !source.is_time(second);
+        if columns.len() > COLUMNS_MAX || (has_time_down && rows.len() <= COLUMNS_MAX) {
             core::mem::swap(&mut rows, &mut columns);
-            core::mem::swap(&mut down, &mut across);
+            core::mem::swap(&mut row_group, &mut column_group);
         }
         if columns.len() > COLUMNS_MAX || rows.len() * columns.len() > CELLS_MAX {
             return Ok(None);
         }
-        let Some(answered) = source.answer(&[down, across])? else { return Ok(None) };
-        let whole = source.answer(&[])?.filter(|whole| whole.is_meaningful);
+        let Some(amounts) = source.grouped_amounts(&[row_group, column_group])? else {
+            return Ok(None);
+        };
+        let ungrouped = source.grouped_amounts(&[])?.filter(|amounts| amounts.is_meaningful);
+        let total =
+            ungrouped.and_then(|mut amounts| amounts.groups.pop()).and_then(|(_, total)| total);
 
         let language = sheet.language;
         let name = aggregate::name(language, &sheet.table, aggregate);
-        let unit = measure.column().unit().map(|unit| format!(" ({})", cut(unit)));
+        let unit = measure.column().unit().map(|unit| format!(" ({})", truncate(unit)));
         let adds_up = matches!(aggregate.function, Function::Sum | Function::Count);
         Ok(Some(Self {
             title: format!(
                 "{name}{} {} {} {} {}",
                 unit.filter(|unit| !name.contains(unit)).unwrap_or_default(),
                 picture::BY.text(language),
-                source.name(down),
+                source.group_name(row_group),
                 general::AND.text(language),
-                source.name(across)
+                source.group_name(column_group)
             ),
             details: source.details(),
-            corner: source.name(down),
+            corner: source.group_name(row_group),
             total_name: if adds_up { msg::TOTAL } else { msg::ALL }.text(language),
-            cells: place(answered, &rows, &columns),
-            total: whole.and_then(|mut whole| whole.groups.pop()?.1),
+            cells: cells_by_position(amounts, &rows, &columns),
+            total,
             rows,
             columns,
         }))
@@ -274,7 +288,7 @@ impl CrossTable {
     }
 
     /// Returns the amounts of a row, with its total first.
-    fn row(&self, row: usize) -> Vec<Option<&Amount>> {
+    fn row_amounts(&self, row: usize) -> Vec<Option<&Amount>> {
         let total = self.rows.get(row).and_then(|heading| heading.total.as_ref());
         let cells = (0..self.columns.len()).map(|column| self.cells.get(&(row, column)));
         self.has_row_totals().then_some(total).into_iter().chain(cells).collect()
@@ -291,10 +305,11 @@ impl CrossTable {
 
     /// Returns all its numbers below their headings, with the decimal mark of a language.
     pub(crate) fn numbers(&self, language: Language) -> Vec<Vec<String>> {
-        let mark = language.decimal_mark().to_string();
-        let line = |label: &str, amounts: Vec<Option<&Amount>>| {
-            let number =
-                |amount: Option<&Amount>| amount.map(|amount| amount.plain.replace('.', &mark));
+        let decimal_mark = language.decimal_mark().to_string();
+        let to_line = |label: &str, amounts: Vec<Option<&Amount>>| {
+            let number = |amount: Option<&Amount>| {
+                amount.map(|amount| amount.plain.replace('.', &decimal_mark))
+            };
             let numbers = amounts.into_iter().map(|amount| number(amount).unwrap_or_default());
             [label.to_owned()].into_iter().chain(numbers).collect()
         };
@@ -306,38 +321,51 @@ impl CrossTable {
         headings.extend(self.columns.iter().map(|column| column.label.clone()));
 
         let mut lines = vec![headings];
-        lines.extend(self.rows.iter().enumerate().map(|(at, row)| line(&row.label, self.row(at))));
-        lines.extend(self.column_totals().map(|totals| line(self.total_name, totals)));
+        lines.extend(
+            self.rows
+                .iter()
+                .enumerate()
+                .map(|(index, row)| to_line(&row.label, self.row_amounts(index))),
+        );
+        lines.extend(self.column_totals().map(|totals| to_line(self.total_name, totals)));
         lines
     }
 
     /// Draws it for a page. With `links`, the headings lead to their rows.
     pub(crate) fn show(&self, frame: &Frame, links: Option<&Links>) -> Html {
-        let label = |heading: &Heading| {
+        let linked_label = |heading: &Heading| {
             let link = links.and_then(|links| Some((links.rows(&heading.drill)?, links.window)));
             html! { @match link {
-                Some((link, window)) => a href=(link) target=[window] rel="nofollow" { (cut(&heading.label)) },
-                None => (cut(&heading.label)),
+                Some((link, window)) => a href=(link) target=[window] rel="nofollow" { (truncate(&heading.label)) },
+                None => (truncate(&heading.label)),
             } }
         };
-        let line = |label: Html, amounts: Vec<Option<&Amount>>| -> Vec<Cell> {
+        let to_cells = |linked_label: Html, amounts: Vec<Option<&Amount>>| -> Vec<Cell> {
             let cell = |amount: Option<&Amount>| {
                 Cell::new(
                     html! { @if let Some(amount) = amount { (amount.shown) @if amount.is_incomplete { "*" } } },
                 )
             };
-            [Cell::new(label).heading()].into_iter().chain(amounts.into_iter().map(cell)).collect()
+            [Cell::new(linked_label).heading()]
+                .into_iter()
+                .chain(amounts.into_iter().map(cell))
+                .collect()
         };
 
         let mut columns = vec![Column::new(&self.corner, Flow::Text)];
         if self.has_row_totals() {
             columns.push(Column::new(self.total_name, Flow::Amount));
         }
-        columns.extend(self.columns.iter().map(|column| Column::new(label(column), Flow::Amount)));
+        columns.extend(
+            self.columns.iter().map(|column| Column::new(linked_label(column), Flow::Amount)),
+        );
 
-        let shown = self.rows.iter().enumerate().take(self.rows_shown());
-        let mut rows: Vec<_> = shown.map(|(at, row)| line(label(row), self.row(at))).collect();
-        let totals = self.column_totals().map(|totals| line(html! { (self.total_name) }, totals));
+        let shown_rows = self.rows.iter().enumerate().take(self.rows_shown());
+        let mut rows: Vec<_> = shown_rows
+            .map(|(index, row)| to_cells(linked_label(row), self.row_amounts(index)))
+            .collect();
+        let totals =
+            self.column_totals().map(|totals| to_cells(html! { (self.total_name) }, totals));
         let has_column_totals = totals.is_some();
         rows.extend(totals);
 
@@ -355,18 +383,26 @@ impl CrossTable {
 }
 
 /// Finds the row and the column of each group.
-fn place(
-    answered: Answered,
+fn cells_by_position(
+    amounts: GroupedAmounts,
     rows: &[Heading],
     columns: &[Heading],
 ) -> HashMap<(usize, usize), Amount> {
-    let positions = |headings: &[Heading]| -> HashMap<String, usize> {
-        headings.iter().enumerate().map(|(at, heading)| (heading.value.clone(), at)).collect()
+    let index_by_value = |headings: &[Heading]| -> HashMap<String, usize> {
+        headings.iter().enumerate().map(|(index, heading)| (heading.value.clone(), index)).collect()
     };
-    let rows = positions(rows);
-    let columns = positions(columns);
-    let placed = answered.groups.into_iter().filter_map(|(values, amount)| {
-        Some(((*rows.get(values.first()?)?, *columns.get(values.get(1)?)?), amount?))
-    });
-    placed.collect()
+    let rows = index_by_value(rows);
+    let columns = index_by_value(columns);
+
+    let mut cells = HashMap::new();
+    for (values, amount) in amounts.groups {
+        if let [row_value, column_value, ..] = values.as_slice()
+            && let Some(row) = rows.get(row_value)
+            && let Some(column) = columns.get(column_value)
+            && let Some(amount) = amount
+        {
+            cells.insert((*row, *column), amount);
+        }
+    }
+    cells
 }

@@ -16,9 +16,9 @@ use crate::components::drill::Drill;
 use crate::i18n::general;
 use crate::i18n::language::Language;
 use crate::i18n::reading::EMPTY;
-use crate::public::table::cut;
 use crate::public::table::listing::KEPT_CHARS_MAX;
 use crate::public::table::sheet::TableView;
+use crate::public::table::truncate;
 
 /// All groups of an answer.
 pub(crate) struct Groups<'a> {
@@ -56,13 +56,15 @@ pub(crate) struct GroupChart {
 impl GroupChart {
     /// Charts the aggregate that a result is sorted by, or else its first. It reads the disk.
     pub(crate) fn new(sheet: &TableView, groups: &Groups<'_>) -> Result<Option<Self>, QueryError> {
-        let Some((mut drawn, aggregate)) = Self::of_cells(sheet, groups) else { return Ok(None) };
+        let Some((mut group_chart, aggregate)) = Self::of_cells(sheet, groups) else {
+            return Ok(None);
+        };
         sheet.table.show_every_period(
-            &mut drawn.chart,
+            &mut group_chart.chart,
             (groups.request, aggregate),
             groups.basis,
         )?;
-        Ok(Some(drawn))
+        Ok(Some(group_chart))
     }
 
     /// Returns the chart with a mark for each group, and the aggregate that it draws.
@@ -75,10 +77,12 @@ impl GroupChart {
             |field: &&Field| field.aggregate().is_some() && field.column().kind() == Kind::Number;
         let sorted_by = request.query.sort.as_ref().map(|(column, _)| column.as_str());
         let amounts = fields.iter().filter(is_amount);
+        // The amount that the result is sorted by goes before the first.
         let measure = amounts.min_by_key(|field| Some(field.key()) != sorted_by)?;
-        let keys: Vec<&Field> = fields.iter().filter(|field| field.aggregate().is_none()).collect();
+        let group_fields: Vec<&Field> =
+            fields.iter().filter(|field| field.aggregate().is_none()).collect();
         // Without all group columns, the marks could not be told apart.
-        if keys.len() < request.groups.len() || !table.outline().is_whole() {
+        if group_fields.len() < request.groups.len() || !table.outline().is_whole() {
             return None;
         }
 
@@ -87,10 +91,11 @@ impl GroupChart {
             .sort
             .as_ref()
             .is_some_and(|(key, descends)| key == measure.key() && !descends);
-        let (mut chart, drills) = lines(table, groups, &keys, measure)
-            .map(|chart| (chart, Vec::new()))
-            .or_else(|| bars(sheet, groups, &keys, measure, is_ascending))?;
-        let drawn = measure.aggregate()?;
+        let (mut chart, drills) = match line_chart(table, groups, &group_fields, measure) {
+            Some(chart) => (chart, Vec::new()),
+            None => bar_chart(sheet, groups, &group_fields, measure, is_ascending)?,
+        };
+        let aggregate = measure.aggregate()?;
 
         let is_by_period = request.groups.iter().any(|group| group.period.is_some());
         if chart.step.is_some() {
@@ -100,16 +105,16 @@ impl GroupChart {
                 *key = sheet.label(key);
             }
         }
-        chart.measure = Some(aggregate::name(language, table, drawn));
+        chart.measure = Some(aggregate::name(language, table, aggregate));
 
         let query = sheet.labelled_query(request);
-        let operation = match drawn.function {
+        let operation = match aggregate.function {
             Function::Avg | Function::Per => Operation::Mean,
             Function::Sum | Function::Count | Function::Distinct => Operation::Sum,
             _ => Operation::Each,
         };
         let coverage = Coverage::of(groups.basis);
-        Some((Self { chart, query, operation, rows, is_by_period, coverage, drills }, drawn))
+        Some((Self { chart, query, operation, rows, is_by_period, coverage, drills }, aggregate))
     }
 
     /// Returns its caption, or `None` if there is nothing to compare.
@@ -122,10 +127,10 @@ impl GroupChart {
 }
 
 /// Draws the groups along their time column, with one line for each value of another column.
-fn lines(
+fn line_chart(
     table: &OpenTable,
     groups: &Groups<'_>,
-    keys: &[&Field],
+    group_fields: &[&Field],
     measure: &Field,
 ) -> Option<Chart> {
     let is_axis = |field: &Field| {
@@ -133,7 +138,7 @@ fn lines(
             .field(field.key())
             .is_some_and(|source| matches!(source.role(), Role::Time | Role::Scale))
     };
-    let (along, by) = match *keys {
+    let (along, by) = match *group_fields {
         // No column has an empty key, so this asks for a single line.
         [along] if is_axis(along) => (along, ""),
         [along, by] if is_axis(along) => (along, by.key()),
@@ -149,12 +154,26 @@ fn lines(
     let cells = groups.batch.table();
     let rows: Vec<u32> = (0..u32::try_from(cells.rows()).ok()?).collect();
     // A column that is not taken for a measure would be replaced by a count of the groups.
-    let is_right = |chart: &Chart| chart.step.is_some() && chart.operation == Operation::Each;
-    let mut chart = cells.chart(&rows, &wish).filter(is_right)?;
+    let draws_each_value =
+        |chart: &Chart| chart.step.is_some() && chart.operation == Operation::Each;
+    let mut chart = cells.chart(&rows, &wish).filter(draws_each_value)?;
 
+    mark_incomplete_points(&mut chart, groups, measure, along.key(), by);
+    Some(chart)
+}
+
+/// Marks the points whose sums lack a part. `along` and `by` are the keys of the chart's columns.
+fn mark_incomplete_points(
+    chart: &mut Chart,
+    groups: &Groups<'_>,
+    measure: &Field,
+    along: &str,
+    by: &str,
+) {
+    let cells = groups.batch.table();
     let cell = |key: &str, row| cells.column(key).map(|column| column.value(row).trim());
     for row in (0..cells.rows()).filter(|row| groups.is_incomplete(measure, *row)) {
-        let place = chart.labels.iter().position(|label| Some(&**label) == cell(along.key(), row));
+        let place = chart.labels.iter().position(|label| Some(&**label) == cell(along, row));
         let line = chart.series.iter_mut().find(|line| line.name.as_deref() == cell(by, row));
         if let (Some(line), Some(place)) = (line, place) {
             line.incomplete.push(place);
@@ -163,67 +182,71 @@ fn lines(
     for line in &mut chart.series {
         line.incomplete.sort_unstable();
     }
-    Some(chart)
 }
 
 /// Draws one bar for each group in the order of the result, or for the largest if there are many.
 /// A result that is sorted in ascending order has the smallest instead.
-fn bars(
+fn bar_chart(
     sheet: &TableView,
-    answer: &Groups<'_>,
-    keys: &[&Field],
+    groups: &Groups<'_>,
+    group_fields: &[&Field],
     measure: &Field,
     is_ascending: bool,
 ) -> Option<(Chart, Vec<Drill>)> {
     let language = sheet.language;
-    let groups = answer.batch.table();
-    let numbers = groups.column(measure.key())?;
+    let cells = groups.batch.table();
+    let numbers = cells.column(measure.key())?;
     let number = |row| plain_number(measure, numbers.value(row))?.parse::<f64>().ok();
     let mut bars: Vec<(usize, f64)> =
-        (0..groups.rows()).filter_map(|row| Some((row, number(row)?))).collect();
+        (0..cells.rows()).filter_map(|row| Some((row, number(row)?))).collect();
     let found = bars.len();
     if found > bars_shown(found) && !is_ascending {
         bars.sort_by(|(_, one), (_, other)| other.total_cmp(one));
     }
     bars.truncate(bars_shown(found));
 
-    let columns = keys.iter().filter_map(|field| Some((*field, groups.column(field.key())?)));
+    let columns =
+        group_fields.iter().filter_map(|field| Some((*field, cells.column(field.key())?)));
     let columns: Vec<_> = columns.collect();
     let label = |row: usize| {
         let parts = columns.iter().map(|(field, column)| match column.value(row).trim() {
             "" => EMPTY.text(language).to_owned(),
-            value => cut(sheet.wording(field, value)),
+            value => truncate(sheet.wording(field, value)),
         });
-        cut(&parts.collect::<Vec<_>>().join(" – "))
+        truncate(&parts.collect::<Vec<_>>().join(" – "))
     };
-    let names = keys.iter().map(|field| sheet.title(field));
+    let names = group_fields.iter().map(|field| sheet.title(field));
 
     let mut series = ChartSeries::default();
     series.values = bars.iter().map(|(_, value)| Some(*value)).collect();
     let incomplete =
-        bars.iter().enumerate().filter(|(_, (row, _))| answer.is_incomplete(measure, *row));
+        bars.iter().enumerate().filter(|(_, (row, _))| groups.is_incomplete(measure, *row));
     series.incomplete = incomplete.map(|(bar, _)| bar).collect();
 
     let mut chart = Chart::default();
     chart.along =
-        cut(&names.collect::<Vec<_>>().join(&format!(" {} ", general::AND.text(language))));
-    chart.unit = measure.column().unit().map(cut);
+        truncate(&names.collect::<Vec<_>>().join(&format!(" {} ", general::AND.text(language))));
+    chart.unit = measure.column().unit().map(truncate);
     chart.operation = Operation::Each;
     chart.labels = bars.iter().map(|(row, _)| label(*row)).collect();
     chart.series = vec![series];
     chart.rows = bars.len();
     chart.found = found;
     chart.is_ascending = is_ascending;
-    chart.rows_without_number = groups.rows() - found;
+    chart.rows_without_number = cells.rows() - found;
 
     let drill = |row: usize| {
-        let parts = columns.iter().map(|(field, column)| {
-            let group = aggregate::group_of(&sheet.table, answer.request, field)?;
-            let value =
-                Some(column.value(row)).filter(|value| value.chars().count() <= KEPT_CHARS_MAX)?;
-            Some(aggregate::drill(field, group, value))
-        });
-        parts.collect::<Option<_>>().map_or_default(Drill::of_all)
+        let mut drills = Vec::new();
+        for (field, column) in &columns {
+            let value = column.value(row);
+            match aggregate::group_of(&sheet.table, groups.request, field) {
+                Some(group) if value.chars().count() <= KEPT_CHARS_MAX => {
+                    drills.push(aggregate::drill(field, group, value));
+                }
+                _ => return Drill::default(),
+            }
+        }
+        Drill::of_all(drills)
     };
     Some((chart, bars.iter().map(|(row, _)| drill(*row)).collect()))
 }

@@ -26,8 +26,8 @@ impl Home {
             return None;
         }
         let is_home = |value: &&str| {
-            let may_be = value.contains(self.0.name) || value.contains(self.0.code);
-            may_be
+            let mentions_home = value.contains(self.0.name) || value.contains(self.0.code);
+            mentions_home
                 && municipalities::of_label(value)
                     .is_some_and(|municipality| self.has_code(municipality.code))
         };
@@ -43,14 +43,15 @@ impl Home {
         draw: impl FnOnce(&[&str], &Wish<'_>) -> Result<Option<Chart>, E>,
     ) -> Result<Option<Chart>, E> {
         let home = chart.by.as_deref().and_then(|by| self.among(by, values));
-        let names: Option<Vec<&str>> =
+        let line_names: Option<Vec<&str>> =
             chart.series.iter().map(|line| line.name.as_deref()).collect();
-        let (Some(home), Some(mut names)) = (home, names) else { return Ok(None) };
-        if chart.found <= names.len() || names.contains(&home.trim()) {
+        let (Some(home), Some(mut line_names)) = (home, line_names) else { return Ok(None) };
+        let has_all_lines = chart.found <= line_names.len();
+        if has_all_lines || line_names.contains(&home.trim()) {
             return Ok(None);
         }
-        names.pop();
-        names.push(home);
+        line_names.pop();
+        line_names.push(home);
 
         // The chart is drawn again with the same settings. "-" stands for no measure.
         let how = match chart.operation {
@@ -66,30 +67,33 @@ impl Home {
             how: Some(how),
             by: chart.by.as_deref(),
         };
-        let is_alike = |new: &Chart| {
-            (&new.along, &new.measure, &new.by) == (&chart.along, &chart.measure, &chart.by)
-                && new.series.len() == names.len()
+        let has_same_settings = |redrawn: &Chart| {
+            (&redrawn.along, &redrawn.measure, &redrawn.by)
+                == (&chart.along, &chart.measure, &chart.by)
+                && redrawn.series.len() == line_names.len()
         };
-        let Some(mut new) = draw(&names, &wish)?.filter(is_alike) else { return Ok(None) };
-        new.found = chart.found;
-        new.is_automatic = chart.is_automatic;
-        new.title.clone_from(&chart.title);
-        new.only.clone_from(&chart.only);
-        new.constants.clone_from(&chart.constants);
-        Ok(Some(new))
+        let Some(mut redrawn) = draw(&line_names, &wish)?.filter(has_same_settings) else {
+            return Ok(None);
+        };
+        redrawn.found = chart.found;
+        redrawn.is_automatic = chart.is_automatic;
+        redrawn.title.clone_from(&chart.title);
+        redrawn.only.clone_from(&chart.only);
+        redrawn.constants.clone_from(&chart.constants);
+        Ok(Some(redrawn))
     }
 
     /// Like [`Self::with_line`], for a table in memory.
     pub(crate) fn with_line_of(self, chart: &Chart, table: &Table) -> Option<Chart> {
-        let by = table.column(chart.by.as_deref()?)?;
-        let values: Vec<&str> = by.different().collect();
-        let draw = |names: &[&str], wish: &Wish<'_>| {
+        let line_column = table.column(chart.by.as_deref()?)?;
+        let values: Vec<&str> = line_column.different().collect();
+        let draw = |line_names: &[&str], wish: &Wish<'_>| {
             let is_drawn = |row: &usize| {
-                let has = |(key, value): &(String, String)| {
+                let has_fixed_value = |(key, value): &(String, String)| {
                     table.column(key).is_none_or(|column| column.value(*row).trim() == value)
                 };
-                names.iter().any(|name| name.trim() == by.value(*row).trim())
-                    && chart.only.iter().all(has)
+                line_names.iter().any(|name| name.trim() == line_column.value(*row).trim())
+                    && chart.only.iter().all(has_fixed_value)
             };
             let rows = (0..table.rows()).filter(is_drawn).filter_map(|row| row.try_into().ok());
             Ok::<_, core::convert::Infallible>(table.chart(&rows.collect::<Vec<u32>>(), wish))

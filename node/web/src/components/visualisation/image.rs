@@ -56,27 +56,27 @@ pub(crate) fn draw(
     let (title, details) = figure.texts(frame);
 
     let mut canvas = Canvas { parts: Vec::new(), bottom: MARGIN / 2.0 };
-    canvas.paragraph(heading, 24.0, INK);
-    canvas.paragraph(&title, 18.0, INK);
-    canvas.paragraph(&details, 14.0, QUIET);
+    canvas.draw_paragraph(heading, 24.0, INK);
+    canvas.draw_paragraph(&title, 18.0, INK);
+    canvas.draw_paragraph(&details, 14.0, QUIET);
     canvas.bottom += 16.0;
 
     match figure {
-        Figure::Lines(caption) => canvas.lines(caption),
+        Figure::Lines(caption) => canvas.draw_lines(caption),
         Figure::Bars(ranking) => {
-            canvas.bars(&ranking.largest(frame.language).rounded(frame.language));
+            canvas.draw_bars(&ranking.largest(frame.language).rounded(frame.language));
         }
-        Figure::Map(data) => canvas.map(frame, data),
+        Figure::Map(data) => canvas.draw_map(frame, data),
         Figure::Cross(_) => {}
     }
 
     canvas.bottom += 8.0;
     for note in notes {
-        canvas.paragraph(note, 14.0, "#8a3b00");
+        canvas.draw_paragraph(note, 14.0, "#8a3b00");
     }
     canvas.bottom += 8.0;
     for line in source {
-        canvas.paragraph(line, SMALL, QUIET);
+        canvas.draw_paragraph(line, SMALL, QUIET);
     }
 
     let height = (canvas.bottom + MARGIN).ceil();
@@ -93,52 +93,56 @@ pub(crate) fn draw(
 }
 
 impl Canvas {
-    fn paragraph(&mut self, text: &str, size: f64, colour: &str) {
+    fn draw_paragraph(&mut self, text: &str, size: f64, colour: &str) {
         for line in wrap(text, (WIDTH - 2.0 * MARGIN) / size) {
             self.bottom += size * 1.45;
-            let y = pixels(self.bottom);
+            let y = format_pixels(self.bottom);
             self.parts
                 .push(html! { text x=(MARGIN) y=(y) font-size=(size) fill=(colour) { (line) } });
         }
     }
 
-    fn legend(&mut self, names: &[String]) {
+    fn draw_legend(&mut self, names: &[String]) {
         for (name, (colour, dashes)) in names.iter().zip(STROKES) {
             self.parts.push(html! {
-                path d=(format!("M{MARGIN} {}h36", pixels(self.bottom))) stroke=(colour)
+                path d=(format!("M{MARGIN} {}h36", format_pixels(self.bottom))) stroke=(colour)
                     stroke-width="2.5" stroke-linecap="round" stroke-dasharray=(dashes) {}
-                text x=(MARGIN + 46.0) y=(pixels(self.bottom + 4.0)) { (shorten_trimmed(name, 100)) }
+                text x=(MARGIN + 46.0) y=(format_pixels(self.bottom + 4.0)) { (shorten_trimmed(name, 100)) }
             });
             self.bottom += 19.0;
         }
         self.bottom += 8.0;
     }
 
-    fn lines(&mut self, caption: &Caption) {
+    fn draw_lines(&mut self, caption: &Caption) {
         let names: Vec<String> =
             caption.chart.series.iter().map(|series| caption.series_name(series)).collect();
         if caption.chart.by.is_some() {
-            self.legend(&names);
+            self.draw_legend(&names);
         }
 
         let chart = line_chart(caption, "", "", &names);
         let spacing = spacing(caption);
         let ticks = chart.near_ticks();
-        let rules: Vec<(f64, String)> =
-            ticks.places().map(|value| (value, ticks.label(caption.language, value))).collect();
+        let grid_lines: Vec<(f64, String)> = ticks
+            .grid_values()
+            .map(|value| (value, ticks.label(caption.language, value)))
+            .collect();
 
-        let widest = rules.iter().map(|(_, label)| ems(label)).fold(0.0, f64::max);
-        let left = MARGIN + widest * SMALL + 8.0;
+        let widest_label_ems =
+            grid_lines.iter().map(|(_, label)| width_in_ems(label)).fold(0.0, f64::max);
+        let left = MARGIN + widest_label_ems * SMALL + 8.0;
         let top = self.bottom;
         let width = WIDTH - MARGIN - left;
-        let down = |value: f64| top + LINES_HEIGHT * ticks.depth(value);
-        let paths = chart.paths(&spacing, |at, value| (left + width * at, down(value)));
+        let y_of_value = |value: f64| top + LINES_HEIGHT * ticks.depth(value);
+        let paths =
+            chart.paths(&spacing, |fraction, value| (left + width * fraction, y_of_value(value)));
         let marks = chart.fitting_marks(width / SMALL, |place| spacing.at(place));
 
         self.parts.push(html! {
-            @for (value, label) in &rules {
-                path d=(format!("M{} {}h{}", pixels(left), pixels(down(*value)), pixels(width))) stroke="#d4d4d4" {}
-                text x=(pixels(left - 8.0)) y=(pixels(down(*value) + 4.0)) text-anchor="end" { (label) }
+            @for (value, label) in &grid_lines {
+                path d=(format!("M{} {}h{}", format_pixels(left), format_pixels(y_of_value(*value)), format_pixels(width))) stroke="#d4d4d4" {}
+                text x=(format_pixels(left - 8.0)) y=(format_pixels(y_of_value(*value) + 4.0)) text-anchor="end" { (label) }
             }
             @for (paths, (colour, dashes)) in paths.iter().zip(STROKES) {
                 g fill="none" stroke=(colour) stroke-linecap="round" stroke-linejoin="round" {
@@ -146,19 +150,19 @@ impl Canvas {
                     @if !paths.dots.is_empty() { path d=(paths.dots) stroke-width="7" {} }
                 }
             }
-            @for (at, label) in marks {
-                @let x = pixels(left + width * at);
-                path d=(format!("M{x} {}v5", pixels(top + LINES_HEIGHT))) stroke=(QUIET) {}
-                text x=(x) y=(pixels(top + LINES_HEIGHT + 20.0)) text-anchor=(anchor(at)) { (label) }
+            @for (fraction, label) in marks {
+                @let x = format_pixels(left + width * fraction);
+                path d=(format!("M{x} {}v5", format_pixels(top + LINES_HEIGHT))) stroke=(QUIET) {}
+                text x=(x) y=(format_pixels(top + LINES_HEIGHT + 20.0)) text-anchor=(anchor(fraction)) { (label) }
             }
         });
         self.bottom += LINES_HEIGHT + 24.0;
         if chart.is_flat() {
-            self.paragraph(msg::NOT_FROM_ZERO.text(caption.language), 14.0, INK);
+            self.draw_paragraph(msg::NOT_FROM_ZERO.text(caption.language), 14.0, INK);
         }
     }
 
-    fn map(&mut self, frame: &Frame, data: &MapData) {
+    fn draw_map(&mut self, frame: &Frame, data: &MapData) {
         const SIZE: (f64, f64) = (525.0, 600.0);
         self.parts.push(map::picture(frame, data, (MARGIN, self.bottom.round()), SIZE));
         let x = 2.0 * MARGIN + SIZE.0;
@@ -171,25 +175,26 @@ impl Canvas {
             y += 26.0;
         }
         self.bottom += SIZE.1;
-        self.paragraph(&data.omissions(frame).join(" "), 14.0, INK);
-        self.paragraph(frame.text(crate::i18n::map::CREDIT), SMALL, QUIET);
+        self.draw_paragraph(&data.omissions(frame).join(" "), 14.0, INK);
+        self.draw_paragraph(frame.text(crate::i18n::map::CREDIT), SMALL, QUIET);
     }
 
-    fn bars(&mut self, ranking: &Ranking) {
-        let widest = ranking.bars.iter().map(|bar| ems(&bar.text)).fold(0.0, f64::max);
+    fn draw_bars(&mut self, ranking: &Ranking) {
+        let widest_value_ems =
+            ranking.bars.iter().map(|bar| width_in_ems(&bar.text)).fold(0.0, f64::max);
         let left = MARGIN + NAMES_WIDTH + 12.0;
-        let width = WIDTH - MARGIN - left - widest * SMALL - 8.0;
+        let width = WIDTH - MARGIN - left - widest_value_ems * SMALL - 8.0;
         for (bar, from, to) in ranking.ends() {
             let start = left + width * from.min(to);
             let end = left + width * from.max(to);
             self.parts.push(html! {
-                rect x=(pixels(start)) y=(pixels(self.bottom)) width=(pixels(end - start)) height="16" fill=(STROKES[0].0) {}
-                text x=(pixels(end + 8.0)) y=(pixels(self.bottom + SMALL)) { (bar.text) }
+                rect x=(format_pixels(start)) y=(format_pixels(self.bottom)) width=(format_pixels(end - start)) height="16" fill=(STROKES[0].0) {}
+                text x=(format_pixels(end + 8.0)) y=(format_pixels(self.bottom + SMALL)) { (bar.text) }
             });
             let texts = [&bar.label, &bar.note];
             for line in texts.into_iter().flat_map(|text| wrap(text, NAMES_WIDTH / SMALL)) {
                 self.parts.push(html! {
-                    text x=(MARGIN + NAMES_WIDTH) y=(pixels(self.bottom + SMALL)) text-anchor="end" { (line) }
+                    text x=(MARGIN + NAMES_WIDTH) y=(format_pixels(self.bottom + SMALL)) text-anchor="end" { (line) }
                 });
                 self.bottom += 16.0;
             }
@@ -198,12 +203,12 @@ impl Canvas {
     }
 }
 
-fn pixels(length: f64) -> String {
+fn format_pixels(length: f64) -> String {
     format!("{length:.1}")
 }
 
 /// Estimates the width of a text in a wide font.
-fn ems(text: &str) -> f64 {
+fn width_in_ems(text: &str) -> f64 {
     let width = |character: char| match character {
         '\u{2e80}'.. => 1.0,
         _ if character.is_uppercase() => 0.75,
@@ -215,21 +220,22 @@ fn ems(text: &str) -> f64 {
 /// Breaks a text into lines, between words where possible. SVG does not wrap text.
 fn wrap(text: &str, line_ems: f64) -> Vec<String> {
     let mut lines: Vec<String> = Vec::new();
-    let mut room = 0.0;
+    let mut ems_left = 0.0;
     for word in text.split_ascii_whitespace() {
-        room -= CHAR_EMS;
+        ems_left -= CHAR_EMS;
         match lines.last_mut() {
-            Some(line) if ems(word) <= room => line.push(' '),
-            _ => room = 0.0,
+            Some(line) if width_in_ems(word) <= ems_left => line.push(' '),
+            // Without room, the word's first character starts a new line.
+            _ => ems_left = 0.0,
         }
         for character in word.chars() {
-            let width = ems(character.encode_utf8(&mut [0; 4]));
+            let width = width_in_ems(character.encode_utf8(&mut [0; 4]));
             // The tolerance keeps rounding from splitting a word that fits.
-            if width > room + 1e-6 {
+            if width > ems_left + 1e-6 {
                 lines.push(String::new());
-                room = line_ems;
+                ems_left = line_ems;
             }
-            room -= width;
+            ems_left -= width;
             if let Some(line) = lines.last_mut() {
                 line.push(character);
             }

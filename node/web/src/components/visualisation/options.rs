@@ -72,8 +72,8 @@ pub(crate) struct ChartOptions {
 
 impl ChartOptions {
     /// Removes the chart's parameters from a table request.
-    pub(crate) fn take(question: &mut TableRequest) -> Self {
-        let taken = PARAMETERS.iter().filter_map(|name| Some((*name, question.take(name)?)));
+    pub(crate) fn take(table_request: &mut TableRequest) -> Self {
+        let taken = PARAMETERS.iter().filter_map(|name| Some((*name, table_request.take(name)?)));
         let choices = taken.filter(|(_, value)| !value.is_empty()).collect();
         Self { choices }
     }
@@ -97,9 +97,9 @@ impl ChartOptions {
     pub(crate) fn take_also(
         &mut self,
         name: &'static str,
-        question: &mut TableRequest,
+        table_request: &mut TableRequest,
     ) -> Option<String> {
-        let value = question.take(name).filter(|it| !it.is_empty())?;
+        let value = table_request.take(name).filter(|value| !value.is_empty())?;
         self.choices.push((name, value.clone()));
         Some(value)
     }
@@ -113,7 +113,7 @@ impl ChartOptions {
     pub(crate) fn view(&self) -> Option<View> {
         [View::Chart, View::Map, View::Cross, View::Table]
             .into_iter()
-            .find(|it| self.pairs().any(|pair| pair == (VIEW, it.word())))
+            .find(|view| self.pairs().any(|pair| pair == (VIEW, view.word())))
     }
 
     pub(crate) fn totalled(&self) -> Option<&str> {
@@ -125,9 +125,9 @@ impl ChartOptions {
     }
 
     pub(crate) fn wish(&self) -> Wish<'_> {
-        let given = |name| self.pairs().find(|(key, _)| *key == name).map(|(_, value)| value);
-        let how = match given("_how") {
-            _ if given("_measure") == Some(NONE) => Some(How::Count),
+        let value_of = |name| self.pairs().find(|(key, _)| *key == name).map(|(_, value)| value);
+        let how = match value_of("_how") {
+            _ if value_of("_measure") == Some(NONE) => Some(How::Count),
             Some("each") => Some(How::Each),
             Some("count") => Some(How::Count),
             Some("sum") => Some(How::Sum),
@@ -135,7 +135,7 @@ impl ChartOptions {
             Some("median") => Some(How::Median),
             _ => None,
         };
-        Wish { along: given("_along"), measure: given("_measure"), how, by: given("_by") }
+        Wish { along: value_of("_along"), measure: value_of("_measure"), how, by: value_of("_by") }
     }
 }
 
@@ -160,18 +160,19 @@ const fn how_word(operation: Operation) -> &'static str {
 
 /// Returns the value and the text of each thing that a chart can show. A column alone is drawn in the
 /// way that suits it.
-fn measures(frame: &Frame, columns: &[(String, Role)]) -> Vec<(String, String)> {
-    let mut all = vec![(NONE.to_owned(), frame.text(general::NUMBER_OF_ROWS).to_owned())];
-    for (column, _) in offered(columns, |role| role == Role::Measure) {
-        all.push((column.to_owned(), column.to_owned()));
+fn measure_options(frame: &Frame, columns: &[(String, Role)]) -> Vec<(String, String)> {
+    let mut options = vec![(NONE.to_owned(), frame.text(general::NUMBER_OF_ROWS).to_owned())];
+    for (column, _) in offered_columns(columns, |role| role == Role::Measure) {
+        options.push((column.to_owned(), column.to_owned()));
         for (suffix, _, words) in CALCULATIONS {
-            all.push((format!("{column}{suffix}"), format!("{} {column}", frame.text(words))));
+            options.push((format!("{column}{suffix}"), format!("{} {column}", frame.text(words))));
         }
     }
-    all
+    options
 }
 
-/// Returns the entry of [`measures`] for the chart that is shown, or else for the reader's choice.
+/// Returns the entry of [`measure_options`] for the chart that is shown, or else for the reader's
+/// choice.
 fn chosen_measure(chart: Option<&Chart>, options: &ChartOptions) -> Option<String> {
     let asked = options.pairs().find(|(name, _)| *name == "_how").map(|(_, how)| how);
     let (measure, how) = match chart {
@@ -187,11 +188,12 @@ const fn is_axis(role: Role) -> bool {
 }
 
 /// Returns the columns with a wanted role, as the value and text of an option.
-fn offered(
+fn offered_columns(
     columns: &[(String, Role)],
     is_wanted: fn(Role) -> bool,
 ) -> impl Iterator<Item = (&str, &str)> {
-    columns.iter().filter(move |it| is_wanted(it.1)).take(OFFERED_MAX).map(|it| (&*it.0, &*it.0))
+    let wanted = columns.iter().filter(move |(_, role)| is_wanted(*role));
+    wanted.take(OFFERED_MAX).map(|(name, _)| (name.as_str(), name.as_str()))
 }
 
 /// Returns the form that chooses a chart. It starts from the chart that is shown, if any.
@@ -201,26 +203,11 @@ pub(crate) fn form(
     chart: Option<&Chart>,
     options: &ChartOptions,
     action: &str,
-    kept: &Html,
+    hidden_fields: &Html,
 ) -> Html {
-    if offered(columns, is_axis).next().is_none() {
+    if offered_columns(columns, is_axis).next().is_none() {
         return html! {};
     }
-
-    let field = |name: &str, label, chosen: Option<&str>, choices: Vec<(&str, &str)>| {
-        let id = format!("chart{name}");
-        html! {
-            div {
-                label for=(id) { (frame.text(label)) }
-                select id=(id) name=(name) {
-                    @let missing = chosen.filter(|wanted| choices.iter().all(|(value, _)| value != wanted));
-                    @for (value, text) in choices.into_iter().chain(missing.zip(missing)) {
-                        option value=(value) selected[Some(value) == chosen] { (text) }
-                    }
-                }
-            }
-        }
-    };
 
     let wish = options.wish();
     let (along, by) = match chart {
@@ -228,20 +215,44 @@ pub(crate) fn form(
         None => (wish.along, wish.by),
     };
     let measure = chosen_measure(chart, options);
-    let measures = measures(frame, columns);
+    let measures = measure_options(frame, columns);
     let measures = measures.iter().map(|(value, text)| (value.as_str(), text.as_str())).collect();
-    let lines = [(NONE, frame.text(general::NO_BREAKDOWN))].into_iter();
-    let lines = lines.chain(offered(columns, |role| role == Role::Category)).collect();
+    let line_options = [(NONE, frame.text(general::NO_BREAKDOWN))].into_iter();
+    let line_options =
+        line_options.chain(offered_columns(columns, |role| role == Role::Category)).collect();
 
     html! {
         details.change open[chart.is_none() && wish != Wish::default()] {
             summary { (frame.text(if chart.is_some() { msg::CHANGE } else { msg::CREATE })) }
             form method="get" action=(action) {
-                (kept)
-                (field("_measure", msg::MEASURE, measure.as_deref(), measures))
-                (field("_along", msg::ALONG, along, offered(columns, is_axis).collect()))
-                @if chart.is_none_or(|chart| chart.step.is_some()) { (field("_by", general::LINES, by, lines)) }
+                (hidden_fields)
+                (select_field(frame, "_measure", msg::MEASURE, measure.as_deref(), measures))
+                (select_field(frame, "_along", msg::ALONG, along, offered_columns(columns, is_axis).collect()))
+                @if chart.is_none_or(|chart| chart.step.is_some()) { (select_field(frame, "_by", general::LINES, by, line_options)) }
                 button.button type="submit" { (frame.text(msg::DRAW)) }
+            }
+        }
+    }
+}
+
+/// Shows a list of options, each a value and its text. It adds the chosen value if they lack it.
+fn select_field(
+    frame: &Frame,
+    name: &str,
+    label: Words,
+    chosen: Option<&str>,
+    options: Vec<(&str, &str)>,
+) -> Html {
+    let id = format!("chart{name}");
+    let unlisted = chosen.filter(|chosen| options.iter().all(|(value, _)| value != chosen));
+    let unlisted_option = unlisted.map(|value| (value, value));
+    html! {
+        div {
+            label for=(id) { (frame.text(label)) }
+            select id=(id) name=(name) {
+                @for (value, text) in options.into_iter().chain(unlisted_option) {
+                    option value=(value) selected[Some(value) == chosen] { (text) }
+                }
             }
         }
     }

@@ -6,7 +6,7 @@ use maud::{Html, html};
 use super::caption::Caption;
 use super::spacing;
 use crate::i18n::language::Language;
-use crate::public::table::cut;
+use crate::public::table::truncate;
 
 /// The size of the drawing, in its own units.
 const WIDTH: f64 = 200.0;
@@ -25,18 +25,18 @@ pub(crate) fn show(language: Language, chart: &Chart) -> Html {
     let share = |value: f64| (value - least) / span;
     html! {
         svg viewBox=(format!("0 0 {WIDTH} {HEIGHT}")) aria-hidden="true" {
-            @if chart.step.is_some() { path.lines d=(lines(&caption, share)) {} }
-            @else { path.bars d=(bars(chart, share)) {} }
+            @if chart.step.is_some() { path.lines d=(lines_path(&caption, share)) {} }
+            @else { path.bars d=(bars_path(chart, share)) {} }
         }
         strong { (caption.title()) }
         // Several columns of dates may all be joined into years.
-        @if chart.joined_dates.is_some() { " " small { (cut(&chart.along)) } }
+        @if chart.joined_dates.is_some() { " " small { (truncate(&chart.along)) } }
         @if let Some(fixed) = caption.fixed_values() { " " small { (fixed) } }
     }
 }
 
 /// Returns the path of all lines. `share` places a value between 0 and 1.
-fn lines(caption: &Caption, share: impl Fn(f64) -> f64) -> String {
+fn lines_path(caption: &Caption, share: impl Fn(f64) -> f64) -> String {
     let spacing = spacing(caption);
     let mut path = Vec::new();
     for series in &caption.chart.series {
@@ -48,8 +48,9 @@ fn lines(caption: &Caption, share: impl Fn(f64) -> f64) -> String {
             caption.has_sums && (lacks_value || spacing.breaks_before(place))
         };
 
+        let stride = points.len().div_ceil(POINTS_MAX).max(1);
         let mut previous = None;
-        for (place, value) in points.iter().step_by(points.len().div_ceil(POINTS_MAX).max(1)) {
+        for (place, value) in points.iter().step_by(stride) {
             let x = spacing.at(*place) * WIDTH;
             let y = (1.0 - share(*value)) * HEIGHT;
             let is_joined = previous.is_some_and(|before| !(before + 1..=*place).any(has_gap));
@@ -66,7 +67,7 @@ fn lines(caption: &Caption, share: impl Fn(f64) -> f64) -> String {
 }
 
 /// Returns the path of the first bars, each as one stroke.
-fn bars(chart: &Chart, share: impl Fn(f64) -> f64) -> String {
+fn bars_path(chart: &Chart, share: impl Fn(f64) -> f64) -> String {
     let values = chart.series.iter().flat_map(|series| &series.values).take(BARS_MAX);
     let stroke = |(value, number): (&Option<f64>, u8)| {
         let y = 4.0 + 8.0 * f64::from(number);

@@ -48,7 +48,7 @@ pub(super) fn section(index: &Index, frame: &Frame, has_sql: bool) -> Html {
         section #examples {
             h2 { "Read" }
             p { "Public data need no token." }
-            @for (title, operation, path) in reads(index, has_sql) {
+            @for (title, operation, path) in read_examples(index, has_sql) {
                 p { a href={ "/api?operation=" (operation) } { (title) } }
                 pre.line { "curl '" (absolute(&path)) "'" }
             }
@@ -66,7 +66,7 @@ pub(super) fn section(index: &Index, frame: &Frame, has_sql: bool) -> Html {
 }
 
 /// Returns the title, the operation and the path of each read.
-fn reads(index: &Index, has_sql: bool) -> Vec<(&'static str, &'static str, String)> {
+fn read_examples(index: &Index, has_sql: bool) -> Vec<(&'static str, &'static str, String)> {
     let dataset = dataset_with_table(index);
     let id = dataset.as_ref().map_or_else(|| "ID".to_owned(), |dataset| dataset.id.to_string());
     let column = dataset.and_then(|dataset| first_column(index, &dataset));
@@ -93,9 +93,9 @@ fn reads(index: &Index, has_sql: bool) -> Vec<(&'static str, &'static str, Strin
 /// Prefers one of the agency's own datasets, whose file is here. The page also works without any,
 /// as while the search index is rebuilt.
 fn dataset_with_table(index: &Index) -> Option<DatasetSummary> {
-    let any = Filters::default().with_table(true);
-    let own = any.clone().with(Term::Agency, [index.own().to_string()]);
-    [own, any].into_iter().find_map(|filters| {
+    let any_agency = Filters::default().with_table(true);
+    let own_agency = any_agency.clone().with(Term::Agency, [index.own().to_string()]);
+    [own_agency, any_agency].into_iter().find_map(|filters| {
         let request = SearchRequest { filters, limit: 1, ..SearchRequest::default() };
         index.search(&request).ok()?.datasets.pop()
     })

@@ -14,7 +14,7 @@ use crate::components::data_table::{Cell, Column, DataTable, Flow};
 use crate::components::layout::Frame;
 use crate::components::time;
 use crate::i18n::{general, reading as msg};
-use crate::public::table::{cut, number};
+use crate::public::table::{number, truncate};
 
 /// How many columns are listed. Those that identify a row or have changed are chosen first.
 const COLUMNS_SHOWN: usize = 12;
@@ -60,7 +60,7 @@ pub(crate) fn page(frame: &Frame, view: &DatasetView, compared: &Compared) -> Ht
             }
         }
     };
-    frame.around(&format!("{heading} – {title}"), &html! {}, &main)
+    frame.in_layout(&format!("{heading} – {title}"), &html! {}, &main)
 }
 
 /// Returns the numbers of rows that differ, such as "1 row changed, 2 rows added".
@@ -84,13 +84,14 @@ pub(crate) fn caveats(frame: &Frame, difference: &Difference) -> Html {
     html! {
         @if difference.is_partial { p.warning role="note" { (frame.text(msg::PARTIAL)) } }
         @for (label, columns) in columns {
-            @if !columns.is_empty() { p { (frame.text(label)) " " (names(columns)) } }
+            @if !columns.is_empty() { p { (frame.text(label)) " " (column_names(columns)) } }
         }
     }
 }
 
-fn names(columns: &[String]) -> String {
-    let mut names: Vec<String> = columns.iter().take(NAMES_SHOWN).map(|name| cut(name)).collect();
+fn column_names(columns: &[String]) -> String {
+    let mut names: Vec<String> =
+        columns.iter().take(NAMES_SHOWN).map(|name| truncate(name)).collect();
     if columns.len() > NAMES_SHOWN {
         names.push(format!("… ({})", columns.len()));
     }
@@ -99,18 +100,18 @@ fn names(columns: &[String]) -> String {
 
 /// Lists at most `limit` of the rows that differ.
 pub(crate) fn rows(frame: &Frame, difference: &Difference, limit: usize) -> Html {
-    let listed = examples(&difference.rows, limit);
+    let listed = rows_to_list(&difference.rows, limit);
     let columns = columns_shown(difference, &listed);
-    let names_shown = columns.iter().map(|(_, name)| cut(name));
+    let names_shown = columns.iter().map(|(_, name)| truncate(name));
     let headings = [frame.text(msg::CHANGE).to_owned()].into_iter().chain(names_shown);
     let table = DataTable::new(
         frame.text(msg::CHANGED_ROWS),
         headings.map(|name| Column::new(name, Flow::Text)).collect(),
-        listed.iter().map(|change| row(frame, change, &columns)).collect(),
+        listed.iter().map(|change| change_cells(frame, change, &columns)).collect(),
     );
 
     let counts = difference.counts;
-    let partial_count = |label, shown: usize, total: usize| {
+    let count_if_partial = |label, shown: usize, total: usize| {
         let label = frame.text(label);
         let of = frame.text(general::OF);
         html! { @if shown < total { " " (label) " " (shown) " " (of) " " (number(frame, total)) "." } }
@@ -121,23 +122,23 @@ pub(crate) fn rows(frame: &Frame, difference: &Difference, limit: usize) -> Html
             (table.show())
             p.quiet.rests {
                 @if !difference.key.is_empty() {
-                    (frame.text(msg::MATCHED_BY)) " " (names(&difference.key)) "."
+                    (frame.text(msg::MATCHED_BY)) " " (column_names(&difference.key)) "."
                 } @else if counts.added > 0 && counts.removed > 0 {
                     (frame.text(msg::MATCHED_WHOLE))
                 }
-                (partial_count(msg::ROWS_LISTED, listed.len(), counts.changed + counts.added + counts.removed))
-                (partial_count(msg::COLUMNS_LISTED, columns.len(), difference.columns.len()))
+                (count_if_partial(msg::ROWS_LISTED, listed.len(), counts.changed + counts.added + counts.removed))
+                (count_if_partial(msg::COLUMNS_LISTED, columns.len(), difference.columns.len()))
             }
         }
     }
 }
 
 /// Chooses rows to list. If not all fit, changed, added and removed rows get equal room.
-fn examples(changes: &[RowChange], limit: usize) -> Vec<&RowChange> {
+fn rows_to_list(changes: &[RowChange], limit: usize) -> Vec<&RowChange> {
     let kind = |change: &RowChange| (change.old_row.is_some(), change.new_row.is_some());
     let groups: Vec<&[RowChange]> = changes.chunk_by(|one, next| kind(one) == kind(next)).collect();
-    let each = if changes.len() <= limit { limit } else { limit / groups.len().max(1) };
-    groups.into_iter().flat_map(|group| group.iter().take(each)).collect()
+    let rows_per_kind = if changes.len() <= limit { limit } else { limit / groups.len().max(1) };
+    groups.into_iter().flat_map(|group| group.iter().take(rows_per_kind)).collect()
 }
 
 /// Returns the positions and names of the columns to list.
@@ -145,9 +146,12 @@ fn columns_shown<'a>(difference: &'a Difference, listed: &[&RowChange]) -> Vec<(
     let mut columns: Vec<_> = difference.columns.iter().map(String::as_str).enumerate().collect();
     columns.sort_by_cached_key(|(place, name)| {
         let is_key = difference.key.iter().any(|key| key == name);
-        (!is_key, !listed.iter().any(|change| changed_cell(change, *place).is_some()))
+        let has_changed = listed.iter().any(|change| changed_cell(change, *place).is_some());
+        // False sorts first, so the keys lead and the changed columns follow.
+        (!is_key, !has_changed)
     });
     columns.truncate(COLUMNS_SHOWN);
+    // The chosen columns return to the order of the table.
     columns.sort_unstable();
     columns
 }
@@ -157,20 +161,21 @@ fn changed_cell(change: &RowChange, place: usize) -> Option<(&String, &String)> 
     change.old.get(place).zip(change.new.get(place)).filter(|(old, new)| old != new)
 }
 
-fn row(frame: &Frame, change: &RowChange, columns: &[(usize, &str)]) -> Vec<Cell> {
+fn change_cells(frame: &Frame, change: &RowChange, columns: &[(usize, &str)]) -> Vec<Cell> {
     let (label, values) = match (change.old_row, change.new_row) {
         (Some(_), Some(_)) => (general::CHANGED, &change.new),
         (None, _) => (msg::IS_ADDED, &change.new),
         (Some(_), None) => (msg::IS_REMOVED, &change.old),
     };
-    let shown =
-        |value: &str| if value.is_empty() { frame.text(msg::EMPTY).to_owned() } else { cut(value) };
+    let display_text = |value: &str| {
+        if value.is_empty() { frame.text(msg::EMPTY).to_owned() } else { truncate(value) }
+    };
     let cell = |place: usize| {
         let Some((old, new)) = changed_cell(change, place) else {
-            return Cell::new(values.get(place).map_or_default(|value| cut(value)));
+            return Cell::new(values.get(place).map_or_default(|value| truncate(value)));
         };
-        let old = shown(old);
-        let new = shown(new);
+        let old = display_text(old);
+        let new = display_text(new);
         let content = html! {
             span.hidden { (frame.text(msg::BEFORE)) " " } del { (old) }
             span aria-hidden="true" { " → " }

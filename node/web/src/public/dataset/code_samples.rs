@@ -214,8 +214,8 @@ fn recipe_for(address: &str, format: &str) -> Option<&'static Samples> {
 /// Returns the extension of the last segment in an address, in lower case.
 fn extension(address: &str) -> Option<String> {
     let path = address.split(['?', '#']).next().unwrap_or_default();
-    let place = path.split_once("://").map_or(path, |(_, place)| place);
-    let (_, path) = place.split_once('/')?;
+    let without_scheme = path.split_once("://").map_or(path, |(_, without_scheme)| without_scheme);
+    let (_, path) = without_scheme.split_once('/')?;
     let (name, extension) = path.rsplit('/').next()?.rsplit_once('.')?;
     let is_extension = !name.is_empty()
         && (1..=8).contains(&extension.len())
@@ -245,36 +245,40 @@ pub(crate) const fn is_text(kind: Kind, role: Option<ColumnRole>) -> bool {
     matches!(kind, Kind::Text | Kind::Code) || matches!(role, Some(ColumnRole::Code))
 }
 
-/// Shows code that reads rows from this node as CSV, with the columns in `texts` as text.
-pub(crate) fn row_examples(frame: &Frame, address: &str, texts: &[&str]) -> Html {
+/// Shows code that reads rows from this node as CSV, with the columns in `text_columns` as text.
+pub(crate) fn row_examples(frame: &Frame, address: &str, text_columns: &[&str]) -> Html {
     let Some(address) = vocabulary::web_address(address) else { return html! {} };
-    let (python, r, note) = text_arguments(texts);
-    let quoted = filled("\"URL\"", &address);
+    let (python_arguments, r_arguments, note) = text_arguments(text_columns);
+    let quoted = insert_url("\"URL\"", &address);
     let tools = [
-        ("curl", filled("curl -fL -o data.csv 'URL'", &address)),
-        ("Python", format!("import pandas as pd\n\ndata = pd.read_csv({quoted}{python})")),
-        ("R", format!("data <- read.csv({quoted}, check.names = FALSE{r})")),
+        ("curl", insert_url("curl -fL -o data.csv 'URL'", &address)),
+        (
+            "Python",
+            format!("import pandas as pd\n\ndata = pd.read_csv({quoted}{python_arguments})"),
+        ),
+        ("R", format!("data <- read.csv({quoted}, check.names = FALSE{r_arguments})")),
     ];
-    samples(frame, &tools, note)
+    folded_samples(frame, &tools, note)
 }
 
 /// Returns the arguments by which Python and R keep some columns as text, and a note if they keep
 /// all of them.
-fn text_arguments(texts: &[&str]) -> (String, String, Option<Words>) {
-    if texts.is_empty() {
+fn text_arguments(text_columns: &[&str]) -> (String, String, Option<Words>) {
+    if text_columns.is_empty() {
         return (String::new(), String::new(), None);
     }
-    if texts.iter().map(|name| name.len() + 4).sum::<usize>() > NAMES_BYTES_MAX {
+    if text_columns.iter().map(|name| name.len() + 4).sum::<usize>() > NAMES_BYTES_MAX {
         let r = ", colClasses = \"character\"";
         return (", dtype=str".to_owned(), r.to_owned(), Some(ALL_AS_TEXT));
     }
     // A JSON string is a string literal in both languages.
     let literal = |name: &&str| serde_json::Value::from(*name).to_string();
-    let names: Vec<String> = texts.iter().map(literal).collect();
-    let each =
-        |end: &str| names.iter().map(|name| format!("{name}{end}")).collect::<Vec<_>>().join(", ");
-    let python = format!(",\n    dtype={{{}}}", each(": str"));
-    (python, format!(",\n  colClasses = c({})", each(" = \"character\"")), None)
+    let names: Vec<String> = text_columns.iter().map(literal).collect();
+    let join_with_suffix = |suffix: &str| {
+        names.iter().map(|name| format!("{name}{suffix}")).collect::<Vec<_>>().join(", ")
+    };
+    let python = format!(",\n    dtype={{{}}}", join_with_suffix(": str"));
+    (python, format!(",\n  colClasses = c({})", join_with_suffix(" = \"character\"")), None)
 }
 
 /// Shows folded code samples that load the data at a URL, or nothing if there are none for it.
@@ -288,7 +292,7 @@ pub(super) fn examples_of(
     frame: &Frame,
     address: &str,
     format: &str,
-    read: Option<&DataFile>,
+    fetched_file: Option<&DataFile>,
 ) -> Html {
     let address = vocabulary::web_address(address).unwrap_or_default();
     if address.is_empty() {
@@ -296,14 +300,14 @@ pub(super) fn examples_of(
     }
     let Some(recipe) = recipe_for(&address, format) else { return html! {} };
     let address = vocabulary::table_of_version_2(&address).unwrap_or(&address);
-    let question = question_of(&read.and_then(question).unwrap_or_default());
-    let fill = |code: &str| filled(code, address).replace(EMPTY_QUERY, &question);
+    let query = query_member(&fetched_file.and_then(pxweb_query).unwrap_or_default());
+    let fill = |code: &str| insert_url(code, address).replace(EMPTY_QUERY, &query);
     let tools: Vec<_> = recipe.tools.iter().map(|(name, code)| (*name, fill(code))).collect();
-    samples(frame, &tools, recipe.note)
+    folded_samples(frame, &tools, recipe.note)
 }
 
 /// Shows the code for each tool, folded.
-fn samples(frame: &Frame, tools: &[(&str, String)], note: Option<Words>) -> Html {
+fn folded_samples(frame: &Frame, tools: &[(&str, String)], note: Option<Words>) -> Html {
     let names: Vec<&str> = tools.iter().map(|(name, _)| *name).collect();
     html! {
         details.code {
@@ -323,20 +327,20 @@ fn samples(frame: &Frame, tools: &[(&str, String)], note: Option<Words>) -> Html
 /// The placeholder for the query in the `PxWeb` samples.
 const EMPTY_QUERY: &str = "\"query\": []";
 
-fn question_of(parts: &str) -> String {
+fn query_member(parts: &str) -> String {
     format!("\"query\": [{parts}]")
 }
 
 /// Builds the `PxWeb` query for the latest figures of a fetched table.
-fn question(read: &DataFile) -> Option<String> {
-    let columns = &read.newest()?.tables.first()?.columns;
+fn pxweb_query(fetched_file: &DataFile) -> Option<String> {
+    let columns = &fetched_file.newest()?.tables.first()?.columns;
     let extents = columns.iter().filter_map(|column| Extent::read(&column.description));
     let parts: Vec<String> = extents.map(|extent| extent.question()).collect::<Option<_>>()?;
     Some(parts.join(", "))
 }
 
 /// Inserts a URL into a sample, and percent-encodes the characters that could end its quotes.
-fn filled(code: &str, address: &str) -> String {
+fn insert_url(code: &str, address: &str) -> String {
     let mut quoted = String::with_capacity(address.len());
     for c in address.chars() {
         if c.is_whitespace() || c.is_control() || "'\"`\\<>".contains(c) {
@@ -346,25 +350,31 @@ fn filled(code: &str, address: &str) -> String {
             quoted.push(c);
         }
     }
-    if code != "URL" && !code.contains("URL?") && !code.contains("URL/") {
+    // A sample for a service adds its own path or query, so it needs the service's base URL.
+    let is_for_service = code == "URL" || code.contains("URL?") || code.contains("URL/");
+    if !is_for_service {
         return code.replace("URL", &quoted);
     }
-    let place = service_at(&quoted);
-    let joined = format!("{place}{}", if place.contains('?') { '&' } else { '?' });
+    let base_url = service_base_url(&quoted);
+    let base_with_separator =
+        format!("{base_url}{}", if base_url.contains('?') { '&' } else { '?' });
     // In one pass, since the address may itself contain "URL".
-    code.split("URL?").map(|part| part.replace("URL", &place)).collect::<Vec<_>>().join(&joined)
+    code.split("URL?")
+        .map(|part| part.replace("URL", &base_url))
+        .collect::<Vec<_>>()
+        .join(&base_with_separator)
 }
 
 /// Returns a service's URL without the parameters that select an operation or a format.
-fn service_at(address: &str) -> String {
-    let (place, query) = address.split_once('?').unwrap_or((address, ""));
+fn service_base_url(address: &str) -> String {
+    let (path, query) = address.split_once('?').unwrap_or((address, ""));
     let operations = ["service", "request", "version", "f"];
     let is_kept = |pair: &&str| {
         let name = pair.split('=').next().unwrap_or_default().to_lowercase();
         !name.is_empty() && !operations.contains(&name.as_str())
     };
     let kept: Vec<&str> = query.split('&').filter(is_kept).collect();
-    if kept.is_empty() { place.to_owned() } else { format!("{place}?{}", kept.join("&")) }
+    if kept.is_empty() { path.to_owned() } else { format!("{path}?{}", kept.join("&")) }
 }
 
 #[cfg(test)]
@@ -373,7 +383,7 @@ mod tests {
 
     #[test]
     fn no_address_can_end_its_quotes() {
-        let code = filled("curl 'URL' \"URL\"", "https://a.example/'; rm -rf ~; \"\\\n$(x)`y`");
+        let code = insert_url("curl 'URL' \"URL\"", "https://a.example/'; rm -rf ~; \"\\\n$(x)`y`");
         assert_eq!(code.matches('\'').count(), 2, "{code}");
         assert_eq!(code.matches('"').count(), 2, "{code}");
         assert!(!code.contains(['\\', '\n', '`']), "{code}");
@@ -382,13 +392,13 @@ mod tests {
     #[test]
     fn only_unsafe_characters_are_percent_encoded() {
         assert_eq!(
-            filled("'URL'", "https://a.example/å ä\u{a0}<%20>\u{7f}?a=1&b=2"),
+            insert_url("'URL'", "https://a.example/å ä\u{a0}<%20>\u{7f}?a=1&b=2"),
             "'https://a.example/å%20ä%C2%A0%3C%20%3E%7F?a=1&b=2'"
         );
     }
 
     fn curl_sample(service: &Samples, url: &str) -> String {
-        filled(service.tools.last().map_or("", |(_, code)| code), url)
+        insert_url(service.tools.last().map_or("", |(_, code)| code), url)
     }
 
     #[test]

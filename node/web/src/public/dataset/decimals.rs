@@ -58,7 +58,8 @@ impl Decimals {
     /// Finds these columns in a stored table. It reads the disk.
     pub(crate) fn of_table(language: Language, table: &OpenTable) -> Result<Self, QueryError> {
         let quantities: BTreeSet<&str> = table.quantities()?.into_iter().collect();
-        let is_number = |it: &&ColumnSchema| it.kind == Some(Kind::Number) && !is_label(it);
+        let is_number =
+            |column: &&ColumnSchema| column.kind == Some(Kind::Number) && !is_label(column);
         let styles = table.schema().columns.iter().filter(is_number).map(|column| {
             let is_quantity = quantities.contains(column.name.as_str());
             let decimals = match table.field(&column.name).map(Field::value_type) {
@@ -82,15 +83,16 @@ impl Decimals {
         schema: Option<&TableSchema>,
         table: Option<&Table>,
     ) -> Self {
-        let read = table.map(Table::schema);
-        let stated = read.as_ref().or(schema).into_iter().flat_map(|schema| &schema.columns);
-        let stated: BTreeMap<&str, &ColumnSchema> =
-            stated.map(|declared| (&*declared.name, declared)).collect();
+        let parsed_schema = table.map(Table::schema);
+        let schema_columns =
+            parsed_schema.as_ref().or(schema).into_iter().flat_map(|schema| &schema.columns);
+        let declared_by_name: BTreeMap<&str, &ColumnSchema> =
+            schema_columns.map(|declared| (&*declared.name, declared)).collect();
         let quantities = table.filter(|table| table.rows() > 0).map(Table::quantities);
 
         let mut styles = BTreeMap::new();
         for (place, column) in outline.columns.iter().enumerate() {
-            let stated = stated.get(column.name.as_str()).copied();
+            let stated = declared_by_name.get(column.name.as_str()).copied();
             if column.kind != "number" || stated.is_some_and(is_label) {
                 continue;
             }
@@ -99,10 +101,10 @@ impl Decimals {
             let mark = stated.and_then(stated_mark).or_else(|| evident_mark(values.clone()));
             let is_measure =
                 stated.is_some_and(|declared| declared.meaning.role == Some(ColumnRole::Measure));
-            let is_quantity =
-                quantities.as_ref().map_or(is_measure || !column.unit.is_empty(), |names| {
-                    names.contains(&column.name.as_str())
-                });
+            let is_quantity = match &quantities {
+                Some(names) => names.contains(&column.name.as_str()),
+                None => is_measure || !column.unit.is_empty(),
+            };
 
             // Quantities are padded with zeros to the same number of decimals, unless that is too
             // many.
@@ -118,20 +120,27 @@ impl Decimals {
 
     /// Returns a cell of the named column as the page shows it.
     pub(crate) fn show<'a>(&self, column: &str, value: &'a str, is_odd: bool) -> Cow<'a, str> {
-        let style = if is_odd { None } else { self.styles.get(column) };
-        let converted = style.and_then(|style| {
+        let unchanged = Cow::Borrowed(value);
+        if is_odd {
+            return unchanged;
+        }
+        let Some(style) = self.styles.get(column) else { return unchanged };
+
+        let mark = match style.mark {
+            Some(mark) => mark,
+            None if value.contains(['.', ',']) => return unchanged,
             // A number without a comma or a point has one reading.
-            let mark = style.mark.or_else(|| (!value.contains(['.', ','])).then_some('.'))?;
-            let number = Number::parse(value, mark)?.filled(style.decimals);
-            Some(number.show(self.language, style.is_quantity))
-        });
-        converted.map_or(Cow::Borrowed(value), Cow::Owned)
+            None => '.',
+        };
+        let Some(number) = Number::parse(value, mark) else { return unchanged };
+        Cow::Owned(number.padded_to(style.decimals).show(self.language, style.is_quantity))
     }
 
     /// Returns the sum of the named column, a plain number, with as many decimals as its cells.
     pub(crate) fn show_sum(&self, column: &str, sum: &str) -> String {
         let decimals = self.styles.get(column).map_or(0, |style| style.decimals);
-        let shown = Number::parse(sum, '.').map(|it| it.filled(decimals).show(self.language, true));
+        let shown =
+            Number::parse(sum, '.').map(|it| it.padded_to(decimals).show(self.language, true));
         shown.unwrap_or_else(|| sum.to_owned())
     }
 
@@ -144,59 +153,64 @@ impl Decimals {
         (name, value): (&str, &str),
     ) -> Result<Option<String>, QueryError> {
         let translated = if name == "_search" {
-            Some(self.search_words(table, value)?)
+            Some(self.translate_search(table, value)?)
         } else {
-            let limit = self.limit((name, value));
-            limit.map(|(style, number)| number.write(style.mark.unwrap_or('.')))
+            let limit = self.range_limit((name, value));
+            limit.map(|(style, number)| number.to_query_value(style.mark.unwrap_or('.')))
         };
         Ok(translated.filter(|translated| translated != value))
     }
 
     /// Parses the limit of a range filter on a column of numbers.
-    fn limit<'a>(&self, (name, value): (&str, &'a str)) -> Option<(Style, Number<'a>)> {
+    fn range_limit<'a>(&self, (name, value): (&str, &'a str)) -> Option<(Style, Number<'a>)> {
         let column = name.strip_suffix("__greater").or_else(|| name.strip_suffix("__less"))?;
         Some((*self.styles.get(column)?, Number::typed(value, self.language)?))
     }
 
     /// Returns the limit of a range filter in a form that pages in both languages read alike.
     pub(crate) fn neutral_limit(&self, parameter: (&str, &str)) -> Option<String> {
-        self.limit(parameter).map(|(_, number)| number.write('.'))
+        self.range_limit(parameter).map(|(_, number)| number.to_query_value('.'))
     }
 
     /// Replaces each number in a search by the way that the table writes it.
-    fn search_words(&self, table: &OpenTable, search: &str) -> Result<String, QueryError> {
+    fn translate_search(&self, table: &OpenTable, search: &str) -> Result<String, QueryError> {
         let words: Vec<&str> = search.split_whitespace().collect();
         // A search with more words is rejected, so the table is not scanned for them.
         if words.len() > SEARCH_WORDS_MAX {
             return Ok(search.to_owned());
         }
-        let mut rest = words.as_slice();
-        let mut found = Vec::new();
-        while let [first, others @ ..] = rest {
-            let (run, after) = rest.split_at(grouped_words(rest));
-            if run.len() > 1
-                && let Some(written) = self.look_up(table, &run.join(" "))?
+        let mut remaining = words.as_slice();
+        let mut translated = Vec::new();
+        while let [word, after_word @ ..] = remaining {
+            // Several words may be one number with spaces between its thousands.
+            let (number_words, after_number) =
+                remaining.split_at(words_in_leading_number(remaining));
+            if number_words.len() > 1
+                && let Some(written) = self.file_notation(table, &number_words.join(" "))?
             {
-                found.push(written);
-                rest = after;
+                translated.push(written);
+                remaining = after_number;
             } else {
-                found.push(self.look_up(table, first)?.unwrap_or_else(|| (*first).to_owned()));
-                rest = others;
+                translated
+                    .push(self.file_notation(table, word)?.unwrap_or_else(|| (*word).to_owned()));
+                remaining = after_word;
             }
         }
-        Ok(found.join(" "))
+        Ok(translated.join(" "))
     }
 
     /// Returns the table's notation of a number that was typed in the page's notation. Returns
     /// `None` if the table lacks it, or if a column that is shown as written has the typed text.
-    fn look_up(&self, table: &OpenTable, typed: &str) -> Result<Option<String>, QueryError> {
+    fn file_notation(&self, table: &OpenTable, typed: &str) -> Result<Option<String>, QueryError> {
         if is_digits(typed) {
             return Ok(None);
         }
         let Some(number) = Number::typed(typed, self.language) else { return Ok(None) };
-        let Some(written) = self.written(table, &number)?.filter(|written| written != typed) else {
+        let Some(written) = self.find_number(table, &number)?.filter(|written| written != typed)
+        else {
             return Ok(None);
         };
+        // A column that is shown as written may have the typed text, which must still be found.
         let fields = table.fields().iter().take(COLUMNS_SEARCHED);
         for field in fields.filter(|field| !self.styles.contains_key(field.key())) {
             if first_match(table, field, Comparison::Contains, typed)?.is_some() {
@@ -207,40 +221,47 @@ impl Decimals {
     }
 
     /// Returns the first cell with a number's digits, or else the part of a cell that has them.
-    fn written(
+    fn find_number(
         &self,
         table: &OpenTable,
         number: &Number<'_>,
     ) -> Result<Option<String>, QueryError> {
-        let mut part = None;
+        let mut partial_match = None;
         for field in table.fields().iter().take(COLUMNS_SEARCHED) {
             let Some(style) = self.styles.get(field.key()) else { continue };
             let mark = style.mark.unwrap_or('.');
-            let plain = number.write(mark);
+            let plain = number.to_query_value(mark);
             // 7 is equal to 7.0, but a search for it would find every other 7.
             let has_digits = |cell: &String| {
-                Number::parse(cell, mark)
-                    .is_some_and(|it| it.filled(style.decimals).write(mark).contains(&plain))
+                Number::parse(cell, mark).is_some_and(|parsed| {
+                    parsed.padded_to(style.decimals).to_query_value(mark).contains(&plain)
+                })
             };
-            let equal = first_match(table, field, Comparison::Exact, &plain)?.filter(has_digits);
-            if equal.is_some() {
-                return Ok(equal);
+            let equal_cell =
+                first_match(table, field, Comparison::Exact, &plain)?.filter(has_digits);
+            if equal_cell.is_some() {
+                return Ok(equal_cell);
             }
-            if part.is_none() && first_match(table, field, Comparison::Contains, &plain)?.is_some()
+            if partial_match.is_none()
+                && first_match(table, field, Comparison::Contains, &plain)?.is_some()
             {
-                part = Some(plain);
+                partial_match = Some(plain);
             }
         }
-        Ok(part)
+        Ok(partial_match)
     }
 }
 
 /// Counts the words at the beginning that may be one number with spaces, such as `12 000,5`.
-fn grouped_words(words: &[&str]) -> usize {
-    let is_group =
-        |word: &str| word.find(|it: char| !it.is_ascii_digit()).unwrap_or(word.len()) == 3;
-    let continues = |pair: &&[&str]| matches!(pair, [before, next] if is_digits(before.trim_start_matches(['-', '−'])) && is_group(next));
-    (words.windows(2).take_while(continues).count() + 1).min(words.len())
+fn words_in_leading_number(words: &[&str]) -> usize {
+    let is_integer = |word: &str| is_digits(word.trim_start_matches(['-', '−']));
+    let starts_with_three_digits =
+        |word: &str| word.bytes().take_while(u8::is_ascii_digit).count() == 3;
+    let later_groups = words
+        .array_windows()
+        .take_while(|[before, next]| is_integer(before) && starts_with_three_digits(next))
+        .count();
+    (later_groups + 1).min(words.len())
 }
 
 /// Returns the first cell of a column that passes a filter.
@@ -289,8 +310,8 @@ mod tests {
 
     #[test]
     fn groups_of_three_digits_continue_a_number() {
-        assert_eq!(grouped_words(&["−2", "000", "000,25", "100"]), 3);
-        assert_eq!(grouped_words(&["12", "2024"]), 1);
-        assert_eq!(grouped_words(&["rum", "101"]), 1);
+        assert_eq!(words_in_leading_number(&["−2", "000", "000,25", "100"]), 3);
+        assert_eq!(words_in_leading_number(&["12", "2024"]), 1);
+        assert_eq!(words_in_leading_number(&["rum", "101"]), 1);
     }
 }

@@ -9,7 +9,7 @@ use maud::{Html, html};
 
 use super::code_samples::{ends_in_file, examples, examples_of, leads_to_page};
 use super::origin::{Origins, read_here};
-use super::{chip, msg, prose, stated, url};
+use super::{licence_tag, msg, prose, resolve_licence, url};
 use crate::components::external_link;
 use crate::components::html_source::HtmlSource as _;
 use crate::components::layout::Frame;
@@ -41,8 +41,8 @@ pub(super) fn distributions(frame: &Frame, view: &DatasetView) -> Html {
     let resource = &view.resource;
     let all = in_order(frame, view);
     let landing_page = landing_page(frame, view);
-    let (listed, unlisted) = split(&all, LISTED_MAX);
-    let (shown, more) = split(listed, SHOWN);
+    let (listed, unlisted) = split_after(&all, LISTED_MAX);
+    let (shown, more) = split_after(listed, SHOWN);
     let origins = Origins::of(view);
 
     let item = |entry: &Distribution| {
@@ -60,11 +60,11 @@ pub(super) fn distributions(frame: &Frame, view: &DatasetView) -> Html {
             @if all.is_empty() && resource.endpoint_url.is_empty() && landing_page.is_none() {
                 p { (frame.text(general::NO_DISTRIBUTIONS)) }
             }
-            ul.distributions { @for form in shown { li { (item(form)) } } }
+            ul.distributions { @for entry in shown { li { (item(entry)) } } }
             @if !more.is_empty() {
                 details {
                     summary { "+ " (more.len()) }
-                    ul.distributions { @for form in more { li { (item(form)) } } }
+                    ul.distributions { @for entry in more { li { (item(entry)) } } }
                 }
             }
             @if !unlisted.is_empty() {
@@ -91,27 +91,34 @@ pub(super) fn code(frame: &Frame, view: &DatasetView) -> Html {
     let mut standards =
         resource.conforms_to.iter().map(|standard| vocabulary::format(standard).key);
     let format = standards.find(|key| !key.is_empty() && key != vocabulary::OTHER);
-    let of_endpoint =
+    let endpoint_samples =
         |url: &String| (url.clone(), examples(frame, url, format.as_deref().unwrap_or("API")));
 
-    let of_distribution = |entry: &Distribution| {
+    let distribution_samples = |entry: &Distribution| {
         let formats = formats(entry);
         let format = formats.first().map_or("", |format| &format.key);
-        let address = address(entry)
-            .filter(|link| !entry.download_url.is_empty() || !leads_to_page(link, format))?;
+        let address = first_url(entry)?;
+        if entry.download_url.is_empty() && leads_to_page(address, format) {
+            return None;
+        }
         Some((
-            name(frame, entry),
+            display_name(frame, entry),
             examples_of(frame, address, format, origins.of_distribution(entry)),
         ))
     };
 
-    let distributions = in_order(frame, view).into_iter().take(SHOWN).filter_map(of_distribution);
-    let all = resource.endpoint_url.iter().map(of_endpoint).chain(distributions);
-    html! { @for (name, samples) in all.filter(|(_, samples)| !samples.is_empty()) { h3 { (name) } (samples) } }
+    let distributions =
+        in_order(frame, view).into_iter().take(SHOWN).filter_map(distribution_samples);
+    let all = resource.endpoint_url.iter().map(endpoint_samples).chain(distributions);
+    html! {
+        @for (name, samples) in all {
+            @if !samples.is_empty() { h3 { (name) } (samples) }
+        }
+    }
 }
 
 /// Splits a slice after at most `first` items.
-fn split<T>(all: &[T], first: usize) -> (&[T], &[T]) {
+fn split_after<T>(all: &[T], first: usize) -> (&[T], &[T]) {
     all.split_at(all.len().min(first))
 }
 
@@ -132,12 +139,12 @@ fn has_title_in(one: &Distribution, language: Language) -> bool {
 /// Shows a data service's endpoints and its documentation.
 fn endpoints(frame: &Frame, view: &DatasetView) -> Html {
     let resource = &view.resource;
-    let described: Vec<_> =
-        resource.endpoint_description.iter().filter_map(|one| url::followable(one)).collect();
+    let documentation_urls: Vec<_> =
+        resource.endpoint_description.iter().filter_map(|url| url::followable(url)).collect();
     html! {
-        @if !described.is_empty() {
+        @if !documentation_urls.is_empty() {
             p {
-                @for address in &described {
+                @for address in &documentation_urls {
                     a.button href=(address) rel="external noopener" { (frame.text(msg::DOCUMENTATION)) } " "
                 }
             }
@@ -156,35 +163,36 @@ fn endpoints(frame: &Frame, view: &DatasetView) -> Html {
 /// Returns a button for the dataset's landing page, if no distribution or endpoint offers the data.
 fn landing_page(frame: &Frame, view: &DatasetView) -> Option<Html> {
     let resource = &view.resource;
-    let is_taken = |entry: &Distribution| {
+    let offers_data = |entry: &Distribution| {
         let mut addresses = entry.download_url.iter().chain(&entry.access_url);
-        !is_metadata(entry) && addresses.any(|to| url::followable(to).is_some())
+        !is_metadata(entry) && addresses.any(|link| url::followable(link).is_some())
     };
-    if resource.distribution.iter().any(is_taken) || !resource.endpoint_url.is_empty() {
+    if resource.distribution.iter().any(offers_data) || !resource.endpoint_url.is_empty() {
         return None;
     }
 
     // Some publishers list a page for each language.
-    let segment = format!("/{}/", frame.language.tag());
+    let language_segment = format!("/{}/", frame.language.tag());
     let pages = resource.landing_page.iter().filter_map(|page| url::followable(page));
-    let address = pages.min_by_key(|page| !page.contains(&segment))?;
+    let address = pages.min_by_key(|page| !page.contains(&language_segment))?;
 
-    let mut places = resource.distribution.iter().flat_map(|entry| &entry.access_url);
-    let is_table = places.any(|to| vocabulary::service(to) == Some(Service::PxWeb));
-    let name = if is_table { msg::OPEN_TABLE } else { msg::OPEN_PAGE };
+    let mut access_urls = resource.distribution.iter().flat_map(|entry| &entry.access_url);
+    let is_table = access_urls.any(|link| vocabulary::service(link) == Some(Service::PxWeb));
+    let label = if is_table { msg::OPEN_TABLE } else { msg::OPEN_PAGE };
     Some(html! {
         a.button href=(address) rel="external noopener" {
-            (frame.text(name)) " " (site(frame.language, view, &address))
+            (frame.text(label)) " " (site_name(frame.language, view, &address))
         }
     })
 }
 
 /// Returns a name for the site at a URL: the publisher's name if its homepage or contact has the
 /// same domain, and otherwise the host.
-fn site(language: Language, view: &DatasetView, address: &str) -> String {
+fn site_name(language: Language, view: &DatasetView, address: &str) -> String {
     let resource = &view.resource;
     let host = host(address);
-    let is_here = |own: &str| domain(own) == domain(host);
+    let has_same_domain =
+        |other_host: &str| registrable_domain(other_host) == registrable_domain(host);
     let publisher = resource.publisher.iter().find(|publisher| !publisher.name.is_empty());
     let homepages = publisher.iter().flat_map(|agent| &agent.homepage);
 
@@ -193,10 +201,10 @@ fn site(language: Language, view: &DatasetView, address: &str) -> String {
     let contacts = resource.contact_point.iter();
     let emails =
         contacts.flat_map(|contact| &contact.email).filter_map(|email| email.split_once('@'));
-    let is_own = homepages.map(|page| self::host(page)).any(is_here)
-        || (!is_passed_on && emails.map(|(_, host)| host).any(is_here));
+    let is_publishers_site = homepages.map(|page| self::host(page)).any(has_same_domain)
+        || (!is_passed_on && emails.map(|(_, host)| host).any(has_same_domain));
 
-    if !is_own {
+    if !is_publishers_site {
         return host.to_owned();
     }
     let name = publisher.and_then(|publisher| language.choose_text(&publisher.name));
@@ -204,7 +212,7 @@ fn site(language: Language, view: &DatasetView, address: &str) -> String {
 }
 
 /// Approximates the registrable domain of a host, as labels in reverse order.
-fn domain(host: &str) -> Vec<String> {
+fn registrable_domain(host: &str) -> Vec<String> {
     const SHARED: [&str; 8] = ["co", "com", "gov", "org", "ac", "net", "edu", "kommune"];
     let labels: Vec<String> = host.to_lowercase().rsplit('.').map(str::to_owned).collect();
     let is_shared = labels.get(1).is_some_and(|label| SHARED.contains(&label.as_str()));
@@ -220,60 +228,63 @@ fn host(address: &str) -> &str {
     host.strip_prefix("www.").unwrap_or(host)
 }
 
-fn address(one: &Distribution) -> Option<&str> {
+fn first_url(one: &Distribution) -> Option<&str> {
     one.download_url.iter().chain(&one.access_url).next().map(String::as_str)
 }
 
 /// In `PxWeb` catalogues, the distribution titled "metadata" is the table's API.
 fn is_table_api(one: &Distribution) -> bool {
-    is_metadata(one) && address(one).and_then(vocabulary::service) == Some(Service::PxWeb)
+    is_metadata(one) && first_url(one).and_then(vocabulary::service) == Some(Service::PxWeb)
 }
 
-fn name(frame: &Frame, one: &Distribution) -> String {
-    is_table_api(one)
-        .then(|| frame.text(msg::TABLE_API))
-        .or_else(|| Text::in_languages(&one.title, &frame.language.preferred()))
-        .map(str::to_owned)
-        .or_else(|| formats(one).first().map(|format| format.label.clone()))
-        .or_else(|| address(one).map(|address| last_segment(address).to_owned()))
-        .unwrap_or_else(|| frame.text(general::UNTITLED).to_owned())
+fn display_name(frame: &Frame, entry: &Distribution) -> String {
+    if is_table_api(entry) {
+        return frame.text(msg::TABLE_API).to_owned();
+    }
+    if let Some(title) = Text::in_languages(&entry.title, &frame.language.preferred()) {
+        return title.to_owned();
+    }
+    if let Some(format) = formats(entry).first() {
+        return format.label.clone();
+    }
+    first_url(entry).map_or(frame.text(general::UNTITLED), last_segment).to_owned()
 }
 
 fn distribution(frame: &Frame, entry: &Distribution) -> Html {
     let preferred = frame.language.preferred();
-    let name = name(frame, entry);
+    let name = display_name(frame, entry);
     let formats = formats(entry);
     let title = Text::in_languages(&entry.title, &preferred);
     html! {
             div.distribution {
-                div {
+            div {
                     h3 { (name) }
-                    @if let Some(title) = title && is_table_api(entry) { p { (title) } }
-                    @if let Some(text) = Text::in_languages(&entry.description, &preferred) { (prose(text)) }
-                    p.tags {
-                        @for format in &formats { span.tag { (format.label) } }
-                        @for licence in entry.license.iter().filter_map(|raw| stated(frame.language, raw)) {
-                            (chip(frame, &licence))
-                        }
-                        @if let Some(size) = entry.byte_size.as_deref().and_then(|raw| size(frame.language, raw)) {
-                            span.quiet { (size) }
-                        }
-                        @for page in entry.page.iter().filter_map(|page| url::followable(page)).take(1) {
-                            a href=(page) rel="external noopener" { (frame.text(msg::DOCUMENTATION)) }
-                        }
+                @if let Some(title) = title && is_table_api(entry) { p { (title) } }
+                @if let Some(text) = Text::in_languages(&entry.description, &preferred) { (prose(text)) }
+                p.tags {
+                    @for format in &formats { span.tag { (format.label) } }
+                    @for licence in entry.license.iter().filter_map(|raw| resolve_licence(frame.language, raw)) {
+                        (licence_tag(frame, &licence))
                     }
-    }
-                div.actions { (actions(frame, entry, &name)) }
+                    @if let Some(size) = entry.byte_size.as_deref().and_then(|raw| size(frame.language, raw)) {
+                            span.quiet { (size) }
+                    }
+                    @for page in entry.page.iter().filter_map(|page| url::followable(page)).take(1) {
+                            a href=(page) rel="external noopener" { (frame.text(msg::DOCUMENTATION)) }
+                    }
+                }
             }
+                div.actions { (actions(frame, entry, &name)) }
         }
+    }
 }
 
 fn actions(frame: &Frame, entry: &Distribution, name: &str) -> Html {
     let downloads: Vec<_> =
         entry.download_url.iter().filter_map(|url| url::followable(url)).collect();
-    let others = entry.access_url.iter().filter(|url| !entry.download_url.contains(url));
+    let access_urls = entry.access_url.iter().filter(|url| !entry.download_url.contains(url));
     let urls = entry.download_url.iter().chain(&entry.access_url);
-    let dead =
+    let unfollowable =
         urls.filter(|url| url::followable(url).is_none()).map(|url| vocabulary::written(url));
     html! {
         @for url in &downloads {
@@ -283,20 +294,20 @@ fn actions(frame: &Frame, entry: &Distribution, name: &str) -> Html {
                 span.hidden { ": " (name) }
             }
         }
-        @for url in others.filter_map(|url| url::followable(url)) {
-            @let (text, is_second) = opening(frame, entry, &url);
-            a.button.second[is_second || !downloads.is_empty()] href=(url) rel="external noopener" {
+        @for url in access_urls.filter_map(|url| url::followable(url)) {
+            @let (text, is_secondary) = access_button_label(frame, entry, &url);
+            a.button.second[is_secondary || !downloads.is_empty()] href=(url) rel="external noopener" {
                 (text) span.hidden { ": " (name) }
             }
         }
         // A value that is not a web URL is shown as text.
-        @for text in dead.filter(|text| !text.is_empty()) { code { (text) } }
+        @for text in unfollowable.filter(|text| !text.is_empty()) { code { (text) } }
     }
 }
 
 /// Returns the label of the button for an access URL, and whether the button is secondary.
-fn opening(frame: &Frame, one: &Distribution, url: &str) -> (String, bool) {
-    if is_metadata(one) {
+fn access_button_label(frame: &Frame, entry: &Distribution, url: &str) -> (String, bool) {
+    if is_metadata(entry) {
         (frame.text(msg::OPEN_METADATA).to_owned(), true)
     } else if vocabulary::service(url).is_some() {
         (frame.text(msg::OPEN_API).to_owned(), true)
@@ -308,14 +319,14 @@ fn opening(frame: &Frame, one: &Distribution, url: &str) -> (String, bool) {
 }
 
 /// Returns the formats of a distribution, each name once.
-fn formats(one: &Distribution) -> Vec<Format> {
-    let mut found: Vec<Format> = Vec::new();
-    for format in one.format.iter().chain(&one.media_type).map(|raw| vocabulary::format(raw)) {
-        if !format.key.is_empty() && !found.contains(&format) {
-            found.push(format);
+fn formats(entry: &Distribution) -> Vec<Format> {
+    let mut distinct: Vec<Format> = Vec::new();
+    for format in entry.format.iter().chain(&entry.media_type).map(|raw| vocabulary::format(raw)) {
+        if !format.key.is_empty() && !distinct.contains(&format) {
+            distinct.push(format);
         }
     }
-    found
+    distinct
 }
 
 fn last_segment(address: &str) -> &str {
@@ -333,7 +344,8 @@ pub(crate) fn size(language: Language, bytes: &str) -> Option<String> {
         unit += 1;
     }
     let unit = units.get(unit)?;
-    let decimals = usize::from(value < 10.0 && *unit != "B");
+    let needs_decimal = value < 10.0 && *unit != "B";
+    let decimals = usize::from(needs_decimal);
     Some(format!("{} {unit}", language.decimal(value, decimals)))
 }
 
@@ -361,8 +373,14 @@ mod tests {
 
     #[test]
     fn an_organisation_is_known_by_its_domain() {
-        assert_eq!(domain("statistik.norrvik.example"), domain("Norrvik.example"));
-        assert_ne!(domain("sjovik.kommune.no"), domain("norrvik.kommune.no"));
+        assert_eq!(
+            registrable_domain("statistik.norrvik.example"),
+            registrable_domain("Norrvik.example")
+        );
+        assert_ne!(
+            registrable_domain("sjovik.kommune.no"),
+            registrable_domain("norrvik.kommune.no")
+        );
     }
 
     #[test]

@@ -26,7 +26,7 @@ use maud::{Html, html};
 use super::code_samples::{examples, row_examples};
 use super::decimals::Decimals;
 use super::distributions::size;
-use super::origin::{Origins, lacking, own_name};
+use super::origin::{Origins, extract_warning, original_name};
 use super::{changes, multi_file, reading, url};
 use crate::components::data_table::{Cell, Column, DataTable, Flow};
 use crate::components::drill::Drill;
@@ -45,7 +45,8 @@ use crate::i18n::multi_file::{EACH_FILE, SHOW_FILE};
 use crate::i18n::reading::{SHOW_CHANGES, SINCE_PREVIOUS};
 use crate::i18n::table::COPY_CITATION;
 use crate::i18n::{files as msg, general};
-use crate::public::table::{self, cut};
+use crate::public::table::{self, truncate};
+use dela_core::query::file_groups::MultiFileTable;
 
 /// How many tables are shown with their rows: the page stays below 100 kB.
 const TABLES_SHOWN: usize = 3;
@@ -85,8 +86,9 @@ pub(crate) struct Tables {
     /// Those tables. The first leads the page, if it answers for the dataset.
     merged: Shown,
     leading_file: Option<LeadingFile>,
-    /// The page of the list of files, and the names of the files on it.
-    page: (FilePage, BTreeSet<String>),
+    /// The page of the list of files.
+    page: FilePage,
+    names_on_page: BTreeSet<String>,
     /// The lasting addresses of the files that are whole tables, by their names.
     addresses: BTreeMap<String, String>,
 }
@@ -107,7 +109,7 @@ impl Tables {
         let agency = view.summary.agency;
         let dataset = view.summary.id;
         let mut schemas = BTreeMap::new();
-        for (file, edition, has_rows) in tables.listed(view) {
+        for (file, edition, has_rows) in tables.listed_files(view) {
             // A table with a title may be one of many sheets.
             let needs_schema = has_rows
                 || schemas.is_empty()
@@ -129,42 +131,59 @@ impl Tables {
         frame: &Frame,
     ) -> Result<(), ApiError> {
         let groups = app.index.file_groups(view)?;
-        let mut leading =
+        let mut leading_name =
             view.files.iter().find(|file| file.has_table()).map(|file| file.name.clone());
-        let stated = if is_served(&app.index, &view.summary.agency) {
+        let served_tables = if is_served(&app.index, &view.summary.agency) {
             groups.tables().collect()
         } else {
             Vec::new()
         };
-        for (index, table) in stated.into_iter().enumerate() {
-            if index == 0 {
-                leading = table.lone_file().map(str::to_owned);
+        for (index, table) in served_tables.into_iter().enumerate() {
+            let is_first = index == 0;
+            if is_first {
+                leading_name = table.lone_file().map(str::to_owned);
             }
             if table.lone_file().is_some() {
                 continue;
             }
-            let shown = multi_file::show(app, frame, view, &table, index == 0)?;
-            let Shown { list, technical, .. } = &mut self.merged;
-            *technical = html! { (technical) h3 { (table.name) } (shown.technical) };
-            if index == 0 {
-                self.merged.lead = html! { div.files { (shown.lead) } };
-                self.merged.actions = shown.actions;
-                self.merged.image = shown.image;
-            } else {
-                *list = html! { (list) article.file { h3 { (table.name) } (shown.lead) (shown.actions) } };
-            }
+            self.add_multi_file_table(app, frame, view, &table, is_first)?;
             self.parts.extend(table.files);
         }
 
-        let whole = view.files.iter().filter(|file| !self.parts.contains(&file.name));
+        let separate_files = view.files.iter().filter(|file| !self.parts.contains(&file.name));
         self.addresses =
-            whole.map(|file| (file.name.clone(), groups.address_of(&file.name))).collect();
-        self.leading_file = leading.map(|name| LeadingFile {
+            separate_files.map(|file| (file.name.clone(), groups.address_of(&file.name))).collect();
+        self.leading_file = leading_name.map(|name| LeadingFile {
             note: table::files::about_others(frame, &groups, &name, |table| {
                 table_page(frame, view, table, 0)
             }),
             name,
         });
+        Ok(())
+    }
+
+    /// Puts the leading table at the top of the page, and any other in the list of files.
+    fn add_multi_file_table(
+        &mut self,
+        app: &App,
+        frame: &Frame,
+        view: &DatasetView,
+        table: &MultiFileTable,
+        is_leading: bool,
+    ) -> Result<(), ApiError> {
+        let shown = multi_file::show(app, frame, view, table, is_leading)?;
+        let merged = &mut self.merged;
+        merged.technical = html! { (merged.technical) h3 { (table.name) } (shown.technical) };
+        if is_leading {
+            merged.lead = html! { div.files { (shown.lead) } };
+            merged.actions = shown.actions;
+            merged.image = shown.image;
+        } else {
+            merged.list = html! {
+                (merged.list)
+                article.file { h3 { (table.name) } (shown.lead) (shown.actions) }
+            };
+        }
         Ok(())
     }
 
@@ -174,9 +193,8 @@ impl Tables {
         let (parts, mut all): (Vec<_>, Vec<_>) = names.partition(|name| self.parts.contains(*name));
         all.extend(parts.into_iter().rev());
 
-        let page = FilePage::new(all.len(), from);
-        let names = page.of(&all).iter().map(|name| (*name).clone()).collect();
-        self.page = (page, names);
+        self.page = FilePage::new(all.len(), from);
+        self.names_on_page = self.page.of(&all).iter().map(|name| (*name).clone()).collect();
     }
 
     /// Returns the signed schema of the first table.
@@ -185,23 +203,25 @@ impl Tables {
         self.schemas.get(&file.name)?.tables.first()
     }
 
-    fn leading(&self, file: &DataFile) -> Option<&LeadingFile> {
+    fn as_leading_file(&self, file: &DataFile) -> Option<&LeadingFile> {
         self.leading_file.as_ref().filter(|leading| leading.name == file.name)
     }
 
     /// Returns each file with its newest edition, and whether the page shows its rows.
-    fn listed<'a>(
+    fn listed_files<'a>(
         &self,
         view: &'a DatasetView,
     ) -> impl Iterator<Item = (&'a DataFile, &'a Edition, bool)> {
-        let mut tables = 0;
-        let is_listed =
-            |file: &&DataFile| self.page.1.contains(&file.name) || self.leading(file).is_some();
+        let mut tables_seen = 0;
+        let is_listed = |file: &&DataFile| {
+            self.names_on_page.contains(&file.name) || self.as_leading_file(file).is_some()
+        };
         view.files.iter().filter(is_listed).filter_map(move |file| {
-            let is_own_table = file.has_table() && !self.parts.contains(&file.name);
-            tables += usize::from(is_own_table);
-            let has_rows = is_own_table && (tables <= TABLES_SHOWN || self.leading(file).is_some());
-            Some((file, file.newest()?, has_rows))
+            let is_separate_table = file.has_table() && !self.parts.contains(&file.name);
+            tables_seen += usize::from(is_separate_table);
+            let shows_rows = is_separate_table
+                && (tables_seen <= TABLES_SHOWN || self.as_leading_file(file).is_some());
+            Some((file, file.newest()?, shows_rows))
         })
     }
 }
@@ -241,8 +261,10 @@ impl Glance<'_> {
     /// the table's page.
     pub(super) fn figures(&self, frame: &Frame, page: Option<&str>) -> Html {
         let map = self.table.and_then(|table| map::glance(frame, table, page)).unwrap_or_default();
-        let chart = self.chart.map_or_default(|it| self.drawn(frame, it, page));
-        if self.schema.is_some_and(|it| matches!(it.chart, ChartChoice::Chosen(_))) {
+        let chart = self.chart.map_or_default(|chart| self.draw_chart(frame, chart, page));
+        let is_publishers_chart =
+            self.schema.is_some_and(|schema| matches!(schema.chart, ChartChoice::Chosen(_)));
+        if is_publishers_chart {
             html! { (chart) (map) }
         } else {
             html! { (map) (chart) }
@@ -250,25 +272,27 @@ impl Glance<'_> {
     }
 
     /// Draws a chart. If there is a table `page` and a schema, its bars link to their rows.
-    fn drawn(&self, frame: &Frame, chart: &Chart, page: Option<&str>) -> Html {
+    fn draw_chart(&self, frame: &Frame, chart: &Chart, page: Option<&str>) -> Html {
         let (Some(page), Some(schema)) = (page, self.schema) else {
             return visualisation::figure(frame, chart);
         };
-        let home = Home::of(frame).zip(self.table);
-        let with_home = home.and_then(|(home, table)| home.with_line_of(chart, table));
+        let with_home = match (Home::of(frame), self.table) {
+            (Some(home), Some(table)) => home.with_line_of(chart, table),
+            _ => None,
+        };
         let chart = with_home.as_ref().unwrap_or(chart);
 
         let is_column = |key: &str| schema.columns.iter().any(|column| column.name == key);
-        let along = self.table.and_then(|table| table.column(&chart.along));
-        let has_texts = schema
+        let axis_column = self.table.and_then(|table| table.column(&chart.along));
+        let axis_is_text = schema
             .columns
             .iter()
             .any(|column| column.name == chart.along && column.kind == Some(Kind::Text));
         // Without the table, a label is taken as a cell's value only if it is text and not
         // shortened.
-        let is_value = |label: &str| match along {
-            Some(along) => along.different().any(|value| value.trim() == label),
-            None => has_texts && !label.ends_with('…'),
+        let is_value = |label: &str| match axis_column {
+            Some(axis_column) => axis_column.different().any(|value| value.trim() == label),
+            None => axis_is_text && !label.ends_with('…'),
         };
         let drills = Drill::of_bars(chart, is_column, is_value);
         let caption = Caption::new(frame.language, chart, None);
@@ -289,9 +313,9 @@ impl Glance<'_> {
 
     /// Shows the first rows, without geometries: those are for the map.
     fn first_rows(&self, frame: &Frame, outline: &TableOutline) -> Html {
-        let is_alone = outline.columns.len() == 1;
+        let has_one_column = outline.columns.len() == 1;
         let columns = outline.columns.iter().enumerate();
-        let columns = columns.filter(|(_, column)| column.kind != "geometry" || is_alone);
+        let columns = columns.filter(|(_, column)| column.kind != "geometry" || has_one_column);
         let columns: Vec<(usize, &ColumnOutline)> = columns.take(COLUMNS_SHOWN).collect();
         let rows = || outline.first_rows.iter().take(ROWS_SHOWN);
 
@@ -305,7 +329,7 @@ impl Glance<'_> {
 
         let decimals = Decimals::of_outline(frame.language, outline, self.schema, self.table);
         let heading = |(_, column): &(usize, &ColumnOutline)| {
-            let unit = cut(&column.unit);
+            let unit = truncate(&column.unit);
             Column::new(column_title(self.schema, column), Flow::of_kind(&column.kind))
                 .with_note(Some(&unit))
         };
@@ -320,9 +344,9 @@ impl Glance<'_> {
 
         let name = format!("{} {}", frame.text(msg::FIRST_ROWS), self.name);
         let headings = columns.iter().map(heading).collect();
-        let shown = DataTable::new(&name, headings, rows().map(cells).collect());
+        let data_table = DataTable::new(&name, headings, rows().map(cells).collect());
         html! {
-            (shown.with_caption(&outline.title).show())
+            (data_table.with_caption(&outline.title).show())
             @if columns.len() < outline.columns.len() {
                 p.quiet.rests { (table::column_chooser::count(frame, columns.len(), outline.columns.len())) }
             }
@@ -334,8 +358,10 @@ impl Glance<'_> {
 /// Returns the title that a schema gives a column, or else the column's name.
 pub(crate) fn column_title(schema: Option<&TableSchema>, column: &ColumnOutline) -> String {
     let mut stated = schema.into_iter().flat_map(|schema| &schema.columns);
-    let title = stated.find(|one| one.name == column.name).and_then(|one| one.title.as_deref());
-    cut(title.unwrap_or(&column.name))
+    let title = stated
+        .find(|declared| declared.name == column.name)
+        .and_then(|declared| declared.title.as_deref());
+    truncate(title.unwrap_or(&column.name))
 }
 
 /// The parts of a dataset's page that come from its files.
@@ -359,28 +385,29 @@ pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Shown
     let mut shown = tables.merged.clone();
     let mut articles = Vec::new();
     let mut parts = Vec::new();
-    let computed = tables.main.as_deref().map(Table::default_chart);
+    let computed_chart = tables.main.as_deref().map(Table::default_chart);
 
-    for (file, edition, has_rows) in tables.listed(view) {
+    for (file, edition, has_rows) in tables.listed_files(view) {
         let schema = tables.schemas.get(&file.name);
         let origin = origins.of_file(&file.name);
-        let leading = tables.leading(file);
+        let leading = tables.as_leading_file(file);
         let is_part = tables.parts.contains(&file.name);
         let link_name = tables.addresses.get(&file.name).unwrap_or(&file.name);
 
+        let chart = match &computed_chart {
+            Some(computed) => computed.as_ref(),
+            None => schema.and_then(|signed| signed.chart.as_ref()),
+        };
         let glance = Glance {
             name: &file.name,
             outline: if has_rows { edition.tables.first() } else { None },
             schema: if has_rows { schema.and_then(|schema| schema.tables.first()) } else { None },
-            chart: computed
-                .as_ref()
-                .or(schema.map(|signed| &signed.chart))
-                .and_then(Option::as_ref),
-            table: leading.and(tables.main.as_deref()),
+            chart,
+            table: if leading.is_some() { tables.main.as_deref() } else { None },
         };
 
         let warnings = html! {
-            @if let Some((origin, table)) = origin.zip(glance.outline) { (lacking(frame, origin, table)) }
+            @if let (Some(origin), Some(table)) = (origin, glance.outline) { (extract_warning(frame, origin, table)) }
             (reading::doubts(frame, glance.warnings()))
         };
         let masking = reading::masking(frame, glance.warnings());
@@ -392,7 +419,7 @@ pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Shown
             };
             let figures = glance.figures(frame, Some(&link("table")));
             shown.image = (!figures.is_empty()).then(|| link("chart.png"));
-            let (first, rest) = if shown.image.is_some() {
+            let (preview, below_preview) = if shown.image.is_some() {
                 (figures, glance.rows(frame))
             } else {
                 (glance.rows(frame), figures)
@@ -400,8 +427,8 @@ pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Shown
             let quote = shown.image.as_ref().map(|_| link("quote"));
             shown.actions =
                 actions(frame, view, file, (link_name, msg::SHOW_ALL), quote.as_deref());
-            shown.lead = html! { div.files { (note) (warnings) (first) (masking) } };
-            rest
+            shown.lead = html! { div.files { (note) (warnings) (preview) (masking) } };
+            below_preview
         } else {
             let label = if is_part { SHOW_FILE } else { msg::SHOW_ALL };
             html! { (actions(frame, view, file, (link_name, label), None)) (warnings) (glance.rows(frame)) (masking) }
@@ -413,26 +440,31 @@ pub(super) fn files(frame: &Frame, view: &DatasetView, tables: &Tables) -> Shown
             h3 { (file.name) }
             @if glance.outline.is_some() { (reading::status(frame, status.unwrap_or(Status::Inferred))) }
             (checksums(edition))
-            @if !is_part { (for_programs(frame, view, (file, edition), link_name)) }
+            @if !is_part { (code_samples(frame, view, (file, edition), link_name)) }
         };
 
-        let article = shared(frame, view, (file, edition), (origin, schema), &glance, &content);
-        if is_part { &mut parts } else { &mut articles }.push(article);
+        let article =
+            file_article(frame, view, (file, edition), (origin, schema), &glance, &content);
+        if is_part {
+            parts.push(article);
+        } else {
+            articles.push(article);
+        }
     }
 
-    shown.list = list(frame, view, tables, &shown.list, (&parts, &articles));
+    shown.list = files_section(frame, view, tables, &shown.list, (&parts, &articles));
     shown
 }
 
 /// Shows the section with the other multi-file tables, their parts, and the separate files.
-fn list(
+fn files_section(
     frame: &Frame,
     view: &DatasetView,
     tables: &Tables,
     merged: &Html,
     (parts, articles): (&[Html], &[Html]),
 ) -> Html {
-    let (page, _) = &tables.page;
+    let page = &tables.page;
     let url = |from: &str| {
         frame.url(&format!("/dataset/{}", view.summary.id), [(file_pages::FROM, from)])
     };
@@ -471,7 +503,7 @@ fn actions(
 }
 
 /// States how the newest edition differs from the one before, and links to the details.
-fn news(
+fn change_summary(
     frame: &Frame,
     view: &DatasetView,
     file: &DataFile,
@@ -479,12 +511,13 @@ fn news(
 ) -> Html {
     let [newest, previous, ..] = file.editions.as_slice() else { return html! {} };
     // The edition that the counts refer to may have been deleted.
-    let signed = schema.and_then(|schema| schema.changes).filter(|it| it.since == previous.file);
+    let signed_changes =
+        schema.and_then(|schema| schema.changes).filter(|changes| changes.since == previous.file);
     html! {
         @if !newest.tables.is_empty() {
             p {
-                @if let Some(signed) = signed {
-                    (frame.text(SINCE_PREVIOUS)) " " (changes::counts(frame, signed.counts)) ". "
+                @if let Some(signed_changes) = signed_changes {
+                    (frame.text(SINCE_PREVIOUS)) " " (changes::counts(frame, signed_changes.counts)) ". "
                 }
                 a href=(changes::address(frame, view, &file.name, newest.file)) {
                     (frame.text(SHOW_CHANGES)) span.hidden { ": " (file.name) }
@@ -495,7 +528,7 @@ fn news(
 }
 
 /// Shows one file around `content`. `origin` is the link that it was fetched from, if any.
-fn shared(
+fn file_article(
     frame: &Frame,
     view: &DatasetView,
     (file, edition): (&DataFile, &Edition),
@@ -505,32 +538,32 @@ fn shared(
 ) -> Html {
     html! {
             article.file {
-                h3 { (origin.map_or(&*file.name, |_| own_name(file))) }
-                p.tags {
-                    @if let Some(table) = edition.tables.first() {
+            h3 { @if origin.is_some() { (original_name(file)) } @else { (file.name) } }
+            p.tags {
+                @if let Some(table) = edition.tables.first() {
                         span.tag { (rows(frame, table.rows)) }
-                    }
-                    @if let Some(size) = size(frame.language, &edition.bytes.to_string()) { span.quiet { (size) } }
-                    span.quiet {
+                }
+                @if let Some(size) = size(frame.language, &edition.bytes.to_string()) { span.quiet { (size) } }
+                span.quiet {
                         (frame.text(if origin.is_some() { READ } else { ISSUED })) " "
                         (time::day(edition.issued_at))
-                        @if let Some(origin) = origin { " " (frame.text(general::FROM)) " " (external_link::address(&origin.address)) }
-                    }
+                    @if let Some(origin) = origin { " " (frame.text(general::FROM)) " " (external_link::address(&origin.address)) }
                 }
-                (news(frame, view, file, schema))
-                @if let Some(refusal) = schema.and_then(|schema| schema.no_table.as_ref()) {
-                    (reading::no_table(frame, refusal))
-                }
-                (content)
-    (sheets(frame, view, &file.name, edition, schema))
-                @if let Some(table) = glance.outline { (meanings(frame, &table.columns)) }
-                (citations(frame, view, file))
             }
+            (change_summary(frame, view, file, schema))
+            @if let Some(refusal) = schema.and_then(|schema| schema.no_table.as_ref()) {
+                    (reading::no_table(frame, refusal))
+            }
+            (content)
+            (sheet_list(frame, view, &file.name, edition, schema))
+            @if let Some(table) = glance.outline { (column_descriptions(frame, &table.columns)) }
+                (citations(frame, view, file))
         }
+    }
 }
 
 /// Lists the tables of a file that has several.
-fn sheets(
+fn sheet_list(
     frame: &Frame,
     view: &DatasetView,
     name: &str,
@@ -546,7 +579,7 @@ fn sheets(
                     @for (number, (title, count)) in tables.into_iter().enumerate() {
                         li {
                             a href=(table_page(frame, view, name, number)) {
-                                @if title.is_empty() { (number + 1) } @else { (cut(title)) }
+                                @if title.is_empty() { (number + 1) } @else { (truncate(title)) }
                             }
                             @if let Some(count) = count { " – " (rows(frame, count)) }
                         }
@@ -575,8 +608,11 @@ pub(crate) fn kind(name: &str) -> Words {
 }
 
 /// Lists the columns of an outline that have a description.
-fn meanings(frame: &Frame, columns: &[ColumnOutline]) -> Html {
-    descriptions(frame, columns.iter().map(|it| (&*it.name, &*it.kind, &*it.description)))
+fn column_descriptions(frame: &Frame, columns: &[ColumnOutline]) -> Html {
+    descriptions(
+        frame,
+        columns.iter().map(|column| (&*column.name, &*column.kind, &*column.description)),
+    )
 }
 
 /// Lists the columns of a stored table that have a description.
@@ -599,7 +635,7 @@ fn descriptions<'a>(
                 summary { (frame.text(msg::COLUMNS)) }
                 dl {
                     @for (name, kind_name, text) in explained {
-                        dt { (cut(name)) ", " (frame.text(kind(kind_name))) }
+                        dt { (truncate(name)) ", " (frame.text(kind(kind_name))) }
                         dd { (shorten(text, DESCRIPTION_CHARS_MAX)) }
                     }
                 }
@@ -609,28 +645,29 @@ fn descriptions<'a>(
 }
 
 /// Shows code samples that load the file or its rows.
-fn for_programs(
+fn code_samples(
     frame: &Frame,
     view: &DatasetView,
     (file, edition): (&DataFile, &Edition),
     link_name: &str,
 ) -> Html {
-    let rows = format!("/api/v1/datasets/{}/rows", view.summary.id);
-    let rows = download(&rows, "csv", &[("_file", link_name), ("_typed", "true")], Extent::Whole);
+    let rows_url = format!("/api/v1/datasets/{}/rows", view.summary.id);
+    let rows_url =
+        download(&rows_url, "csv", &[("_file", link_name), ("_typed", "true")], Extent::Whole);
     let Some(table) = edition.tables.first() else {
         let format = dela_catalogue::shared_files::format(&file.name, &edition.media_type).key;
         let address = frame.absolute(&address(view, file));
         return address.map_or_default(|address| examples(frame, &address, &format));
     };
-    let texts =
+    let text_columns =
         table.columns.iter().filter(|column| matches!(column.kind.as_str(), "text" | "code"));
-    let texts: Vec<&str> = texts.map(|column| column.name.as_str()).collect();
-    frame.absolute(&rows).map_or_default(|address| row_examples(frame, &address, &texts))
+    let text_columns: Vec<&str> = text_columns.map(|column| column.name.as_str()).collect();
+    frame.absolute(&rows_url).map_or_default(|address| row_examples(frame, &address, &text_columns))
 }
 
 /// Lists the editions of a file, each with its citation and links.
 fn citations(frame: &Frame, view: &DatasetView, file: &DataFile) -> Html {
-    let here = frame.absolute("/").unwrap_or_default();
+    let site_url = frame.absolute("/").unwrap_or_default();
     let address = address(view, file);
     let has_table = file.newest().is_some_and(|edition| !edition.tables.is_empty());
     let heading = if file.editions.len() > 1 { msg::EDITIONS } else { msg::CITE };
@@ -640,20 +677,22 @@ fn citations(frame: &Frame, view: &DatasetView, file: &DataFile) -> Html {
             summary { (frame.text(heading)) }
             dl { @for (number, edition) in file.editions.iter().enumerate() {
                 @let day = time::day(edition.issued_at);
-                dt { (frame.text(if number == 0 { msg::NEWEST } else { msg::EARLIER })) ", " (day) }
-                @let cited = citation(&here, view, file, edition, frame.language);
-                dd { (cited) }
+                @let is_newest = number == 0;
+                @let has_predecessor = number + 1 < file.editions.len();
+                dt { (frame.text(if is_newest { msg::NEWEST } else { msg::EARLIER })) ", " (day) }
+                @let citation_text = citation(&site_url, view, file, edition, frame.language);
+                dd { (citation_text) }
                 dd {
                     a href=(format!("{address}?edition={}", edition.file)) {
                         (frame.text(general::DOWNLOAD)) span.hidden { " " (day) }
                     }
-                    @if has_table && number + 1 < file.editions.len() {
+                    @if has_table && has_predecessor {
                         " · " a href=(changes::address(frame, view, &file.name, edition.file)) {
                             (frame.text(SHOW_CHANGES)) span.hidden { " " (day) }
                         }
                     }
-                    @if number == 0 {
-                        " " button.small type="button" hidden data-copy=(cited) data-copied=(frame.text(general::COPIED)) {
+                    @if is_newest {
+                        " " button.small type="button" hidden data-copy=(citation_text) data-copied=(frame.text(general::COPIED)) {
                             (frame.text(COPY_CITATION))
                         }
                     }

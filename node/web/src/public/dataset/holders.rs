@@ -36,11 +36,11 @@ fn summary_on(today: Day, language: Language, file: &FileReplicas) -> Html {
     let agencies = if file.replicas == 1 { msg::OTHER_AGENCY } else { general::OTHER_AGENCIES };
     html! {
         @if file.replicas == 0 {
-            (msg::NONE_CONFIRMED.text(language)) " (" (checked(today, language, checked_at)) ")."
+            (msg::NONE_CONFIRMED.text(language)) " (" (checked_on(today, language, checked_at)) ")."
         } @else {
             (msg::KEPT_BY.text(language)) " "
             @if !file.is_exhaustive { (general::AT_LEAST.text(language)) " " }
-            (file.replicas) " " (agencies.text(language)) ", " (checked(today, language, checked_at)) "."
+            (file.replicas) " " (agencies.text(language)) ", " (checked_on(today, language, checked_at)) "."
         }
         @if let Some(reason) = &file.reason {
             @if file.replicas > 0 { " " (msg::AIM.text(language)) " " (REPLICAS_TARGET) "." }
@@ -49,7 +49,7 @@ fn summary_on(today: Day, language: Language, file: &FileReplicas) -> Html {
     }
 }
 
-fn checked(today: Day, language: Language, at: Timestamp) -> Html {
+fn checked_on(today: Day, language: Language, at: Timestamp) -> Html {
     let day = Day::of(at);
     let recent = [(today, general::TODAY), (today.before(1), general::YESTERDAY)];
     html! {
@@ -71,7 +71,7 @@ pub(crate) fn names(language: Language, file: &FileReplicas) -> Html {
                 p { (msg::WHO_TEXT.text(language)) }
                 ul {
                     @for holder in file.holders.iter().take(NAMED_MAX) {
-                        li { (holder.name) ", " (checked(today, language, holder.checked_at)) }
+                        li { (holder.name) ", " (checked_on(today, language, holder.checked_at)) }
                     }
                     @if file.holders.len() > NAMED_MAX {
                         li { (file.holders.len() - NAMED_MAX) " " (msg::MORE.text(language)) }

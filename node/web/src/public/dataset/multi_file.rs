@@ -47,24 +47,27 @@ pub(super) fn show(
     is_leading: bool,
 ) -> Result<Shown, ApiError> {
     let id = view.summary.id;
-    let named = ("_file", table.address.as_str());
-    let link = |form: &str| frame.url(&format!("/dataset/{id}/{form}"), [named]);
-    let api =
-        |format, extent| download(&format!("/api/v1/datasets/{id}/rows"), format, &[named], extent);
+    let file_parameter = ("_file", table.address.as_str());
+    let page_url = |page: &str| frame.url(&format!("/dataset/{id}/{page}"), [file_parameter]);
+    let download_url = |format, extent| {
+        download(&format!("/api/v1/datasets/{id}/rows"), format, &[file_parameter], extent)
+    };
 
     let wanted = Wanted { name: Some(table.name.clone()), ..Wanted::default() };
     let notices = app.tables.select(view, &wanted)?.notices.to_vec();
     let merged = if is_leading { at_hand(app, table) } else { None };
-    let drawn = merged.as_ref().map(|merged| figures(frame, merged, &link("table")));
-    let (figures, warnings) = drawn.transpose()?.unwrap_or_default();
+    let (figures, warnings) = match &merged {
+        Some(merged) => figures(frame, merged, &page_url("table"))?,
+        None => (Html::default(), Vec::new()),
+    };
     let has_figures = !figures.is_empty();
     let warnings = [notices, warnings].concat();
 
-    let first = view.files.iter().find(|file| table.has(&file.name) && file.has_table());
-    let outline = first.and_then(|file| file.newest()?.tables.first());
+    let first_file = view.files.iter().find(|file| table.has(&file.name) && file.has_table());
+    let outline = first_file.and_then(|file| file.newest()?.tables.first());
     let columns = outline.iter().flat_map(|outline| &outline.columns);
     let text_columns = columns.filter(|column| matches!(column.kind.as_str(), "text" | "code"));
-    let texts: Vec<&str> = text_columns.map(|column| column.name.as_str()).collect();
+    let text_column_names: Vec<&str> = text_columns.map(|column| column.name.as_str()).collect();
 
     let lead = html! {
         p.tags {
@@ -73,7 +76,7 @@ pub(super) fn show(
         }
         (reading::doubts(frame, &warnings))
         (figures)
-        @if is_leading && !has_figures && let Some(file) = first {
+        @if is_leading && !has_figures && let Some(file) = first_file {
             p.quiet { (frame.text(msg::FIRST_ROWS_OF)) " " (file.name) }
             (Glance { name: &file.name, outline, schema: None, chart: None, table: None }.show(frame))
         }
@@ -82,10 +85,10 @@ pub(super) fn show(
     };
     let actions = html! {
         div.toolbar {
-            a.main href=(link("table")) { (frame.text(SHOW_ALL)) span.hidden { ": " (table.name) } }
-            @if has_figures { (actions::quote_link(frame, &link("quote"))) }
+            a.main href=(page_url("table")) { (frame.text(SHOW_ALL)) span.hidden { ": " (table.name) } }
+            @if has_figures { (actions::quote_link(frame, &page_url("quote"))) }
             @let is_partial = merged.as_ref().is_some_and(|merged| merged.is_partial());
-            a href=(api("csv-semicolon", Extent::offered(is_partial))) rel="nofollow" {
+            a href=(download_url("csv-semicolon", Extent::offered(is_partial))) rel="nofollow" {
                 (frame.text(msg::DOWNLOAD_ALL))
                 @if is_partial { " " (frame.text(PARTIAL_DOWNLOAD)) }
                 span.hidden { ": " (table.name) }
@@ -93,9 +96,9 @@ pub(super) fn show(
         }
     };
     let samples = frame
-        .absolute(&api("csv", Extent::Whole))
-        .map(|address| row_examples(frame, &address, &texts));
-    let image = has_figures.then(|| link("chart.png"));
+        .absolute(&download_url("csv", Extent::Whole))
+        .map(|address| row_examples(frame, &address, &text_column_names));
+    let image = has_figures.then(|| page_url("chart.png"));
     Ok(Shown { actions, lead, image, technical: samples.unwrap_or_default(), ..Shown::default() })
 }
 
@@ -111,7 +114,7 @@ fn figures(
     };
 
     let chart = if table.rows() <= CHARTED_ROWS_MAX { merged.default_chart()? } else { None };
-    let loaded = table.is_small().then(|| table.preview()).transpose()?;
+    let loaded = if table.is_small() { Some(table.preview()?) } else { None };
     let glance = Glance {
         name: "",
         outline: None,

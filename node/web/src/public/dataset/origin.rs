@@ -27,11 +27,11 @@ impl<'a> Origins<'a> {
         if view.files.is_empty() {
             return Self(Vec::new());
         }
-        let file = |link: Link<'a>| {
+        let with_file = |link: Link<'a>| {
             let file = view.files.iter().find(|file| file.name == link.file_name)?;
             Some((link, file))
         };
-        Self(links(&view.resource).into_iter().filter_map(file).collect())
+        Self(links(&view.resource).into_iter().filter_map(with_file).collect())
     }
 
     /// Returns the link from which a file was fetched, if any.
@@ -47,7 +47,7 @@ impl<'a> Origins<'a> {
 }
 
 /// Returns a fetched file's original name, without the prefix that the node adds.
-pub(super) fn own_name(file: &DataFile) -> &str {
+pub(super) fn original_name(file: &DataFile) -> &str {
     file.name.split_once('_').map_or(&file.name, |(_, name)| name)
 }
 
@@ -59,7 +59,7 @@ pub(super) fn read_here(frame: &Frame, view: &DatasetView, file: &DataFile) -> H
             "✓ " (frame.text(msg::READ_HERE)) " " (time::day(edition.issued_at)) ". "
             @if !edition.tables.is_empty() {
                 a href=(table_page(frame, view, &file.name, 0)) {
-                    (frame.text(msg::SHOW_TABLE)) span.hidden { ": " (own_name(file)) }
+                    (frame.text(msg::SHOW_TABLE)) span.hidden { ": " (original_name(file)) }
                 }
             }
         }
@@ -78,7 +78,7 @@ pub(crate) fn above_table(frame: &Frame, view: &DatasetView, name: &str, table: 
                 (frame.text(msg::READ)) " " (time::day(edition.issued_at)) " "
                 (frame.text(general::FROM)) " " (external_link::address(&origin.address))
             }
-            @if let Some(table) = edition.tables.get(table) { (lacking(frame, origin, table)) }
+            @if let Some(table) = edition.tables.get(table) { (extract_warning(frame, origin, table)) }
         }
     }
 }
@@ -95,7 +95,7 @@ pub(crate) fn extract(frame: &Frame, table: &TableOutline) -> Option<String> {
 }
 
 /// Warns that a table is only an extract of its source.
-pub(super) fn lacking(frame: &Frame, origin: &Link<'_>, table: &TableOutline) -> Html {
+pub(super) fn extract_warning(frame: &Frame, origin: &Link<'_>, table: &TableOutline) -> Html {
     html! {
         @if let Some(parts) = extract(frame, table) {
             p.warning role="note" {

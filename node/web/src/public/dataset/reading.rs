@@ -63,7 +63,8 @@ pub(crate) fn brief(frame: &Frame, warning: &Warning) -> String {
 
 /// Lists only the reasons to doubt a table.
 pub(crate) fn doubts(frame: &Frame, warnings: &[Warning]) -> Html {
-    let doubts: Vec<&Warning> = warnings.iter().filter(|it| !is_about_masking(it)).collect();
+    let doubts: Vec<&Warning> =
+        warnings.iter().filter(|warning| !is_about_masking(warning)).collect();
     html! {
         @if !doubts.is_empty() {
             div.warning.doubts role="note" {

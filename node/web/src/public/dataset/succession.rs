@@ -18,7 +18,7 @@ pub(crate) fn notices(
     view: &DatasetView,
 ) -> Result<Html, IndexError> {
     let agency = view.summary.agency;
-    let naming = |words: Words, other: AgencyId| {
+    let sentence_naming = |words: Words, other: AgencyId| {
         let name = index.profile(&other)?.name;
         Ok::<_, IndexError>(html! {
             (frame.text(words)) " " a href=(frame.path(&format!("/agency/{other}"))) { (name) } "."
@@ -28,12 +28,12 @@ pub(crate) fn notices(
     Ok(html! {
         @if let Some(copy) = index.copy_statement(&agency, &view.summary.id)? {
             @let has_consent = index.successor(&copy.other, &copy.other_entry())? == Some(agency);
-            p.quiet { (naming(if has_consent { msg::HANDED_OVER } else { msg::COPIED }, copy.other)?) }
+            p.quiet { (sentence_naming(if has_consent { msg::HANDED_OVER } else { msg::COPIED }, copy.other)?) }
         }
         @if let Some(Standing::Revoked { successor, .. }) = federation.member(&agency).map(|member| &member.standing) {
             p.warning {
                 (frame.text(msg::FORMER_MEMBER))
-                @if let Some(successor) = successor { " " (naming(msg::SUCCESSOR, *successor)?) }
+                @if let Some(successor) = successor { " " (sentence_naming(msg::SUCCESSOR, *successor)?) }
             }
         }
     })

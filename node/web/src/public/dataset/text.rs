@@ -8,52 +8,54 @@ use maud::{Html, html};
 
 /// Shows a text with its paragraphs, lists and links.
 pub(crate) fn prose(text: &str) -> Html {
-    shown(&Prose::read(text))
+    prose_html(&Prose::read(text))
 }
 
 /// Shows the leading paragraphs and lists of a text, up to the one that reaches `bytes_max`.
 pub(crate) fn beginning(text: &str, bytes_max: usize) -> Html {
-    let mut read = Prose::read(text);
+    let mut prose = Prose::read(text);
     let mut bytes = 0;
-    let size = |parts: &[Part]| -> usize {
-        let size = |part: &Part| match part {
-            Part::Text(text) | Part::Link { text, .. } => text.len(),
-            Part::Break => 1,
-        };
-        parts.iter().map(size).sum()
-    };
-
-    let fitting = read.blocks.iter().take_while(|block| {
+    let mut blocks_shown = 0;
+    for block in &prose.blocks {
         // The size is added after the check, so the block that crosses the limit is included.
-        let fits = bytes < bytes_max;
+        if bytes >= bytes_max {
+            break;
+        }
         bytes += match block {
-            Block::Paragraph(parts) => size(parts),
-            Block::List(items) => items.iter().map(|parts| size(parts)).sum(),
+            Block::Paragraph(parts) => text_bytes(parts),
+            Block::List(items) => items.iter().map(|parts| text_bytes(parts)).sum(),
         };
-        fits
-    });
-    let fitting = fitting.count();
+        blocks_shown += 1;
+    }
 
-    let is_cut = fitting < read.blocks.len();
-    read.blocks.truncate(fitting);
+    let is_cut = blocks_shown < prose.blocks.len();
+    prose.blocks.truncate(blocks_shown);
     html! {
-        (shown(&read))
+        (prose_html(&prose))
         @if is_cut { p { "…" } }
     }
 }
 
-fn shown(prose: &Prose) -> Html {
+fn text_bytes(parts: &[Part]) -> usize {
+    let bytes = |part: &Part| match part {
+        Part::Text(text) | Part::Link { text, .. } => text.len(),
+        Part::Break => 1,
+    };
+    parts.iter().map(bytes).sum()
+}
+
+fn prose_html(prose: &Prose) -> Html {
     html! {
         @for block in &prose.blocks {
             @match block {
-                Block::Paragraph(parts) => p { (line(parts)) },
-                Block::List(items) => ul { @for parts in items { li { (line(parts)) } } },
+                Block::Paragraph(parts) => p { (inline_html(parts)) },
+                Block::List(items) => ul { @for parts in items { li { (inline_html(parts)) } } },
             }
         }
     }
 }
 
-fn line(parts: &[Part]) -> Html {
+fn inline_html(parts: &[Part]) -> Html {
     html! {
         @for part in parts {
             @match part {

@@ -35,14 +35,14 @@ impl Leads {
         let mut specifications: Vec<Arc<Specification>> = Vec::new();
         let words = found.corrected.as_deref().unwrap_or(&query.words).trim();
         if !words.is_empty() && query.after.is_none() {
-            let mut all = Vec::new();
+            let mut candidates = Vec::new();
             for hit in found.datasets.iter().take(HITS_CONSULTED) {
-                all.extend(index.specifications_of(&hit.agency, &hit.id)?);
+                candidates.extend(index.specifications_of(&hit.agency, &hit.id)?);
             }
-            all.extend(index.find_specifications(words)?);
-            for one in all {
-                if specifications.iter().all(|listed| listed.id != one.id) {
-                    specifications.push(one);
+            candidates.extend(index.find_specifications(words)?);
+            for candidate in candidates {
+                if specifications.iter().all(|listed| listed.id != candidate.id) {
+                    specifications.push(candidate);
                 }
             }
         }
@@ -51,7 +51,7 @@ impl Leads {
 
     /// Returns how many hits precede the specifications: the first few that lead to a value.
     pub(super) fn hits_before_specifications(&self, hits: &[DatasetSummary]) -> usize {
-        let has_value = |hit: &&DatasetSummary| self.of(hit).next().is_some();
+        let has_value = |hit: &&DatasetSummary| self.values_in(hit).next().is_some();
         let leading = hits.iter().take(HITS_CONSULTED).take_while(has_value).count();
         if self.specifications.is_empty() { 0 } else { leading }
     }
@@ -64,41 +64,41 @@ impl Leads {
         specification::hits(frame, &self.specifications)
     }
 
-    fn of(&self, hit: &DatasetSummary) -> impl Iterator<Item = &ValueHit> {
+    fn values_in(&self, hit: &DatasetSummary) -> impl Iterator<Item = &ValueHit> {
         self.values.iter().filter(move |value| value.found.dataset == hit.id)
     }
 
     /// Shows the matching values of a hit, each as a link to its rows.
     pub(super) fn values(&self, frame: &Frame, hit: &DatasetSummary) -> Html {
-        let values = self.of(hit).collect::<Vec<_>>();
+        let values = self.values_in(hit).collect::<Vec<_>>();
         let lang = frame.language.tag();
         let first_file = values.first().map(|value| &value.found.file);
         let has_many_files = values.iter().any(|value| Some(&value.found.file) != first_file);
 
         html! {
-            @if !values.is_empty() {
-                ul.cells {
-                    @for value in values {
-                        @let ValueHit { found, combined, .. } = value;
-                        li {
-                            a.value href={ "/dataset/" (hit.id) "/table?" (rows_query(value)) "&lang=" (lang) "#result" } rel="nofollow" {
-                                mark { (found.value) } " " (frame.text(msg::IN_COLUMN)) " "
-                                (found.column) ": "
-                                @if value.may_have_more_rows { (frame.text(multi_file::AT_LEAST)) " " }
-                                (frame.language.number(found.rows.into())) " "
-                                (frame.text(if found.rows == 1 { general::ROW } else { general::ROWS }))
-                                @if has_many_files { " (" (found.file) ")" }
-                            }
-                            @for filter in combined {
-                                a href={ "/specification/" (filter.specification.id) "?" (combined_query(filter)) "&lang=" (lang) } rel="nofollow" {
-                                    span.hidden { (filter.value) ": " }
-                                    (frame.text(msg::FROM_ALL)) " " q { (filter.specification.title) }
-                                }
-                            }
+        @if !values.is_empty() {
+            ul.cells {
+                @for value in values {
+                    @let ValueHit { found, combined, .. } = value;
+                    li {
+                        a.value href={ "/dataset/" (hit.id) "/table?" (rows_query(value)) "&lang=" (lang) "#result" } rel="nofollow" {
+                            mark { (found.value) } " " (frame.text(msg::IN_COLUMN)) " "
+                            (found.column) ": "
+                            @if value.may_have_more_rows { (frame.text(multi_file::AT_LEAST)) " " }
+                            (frame.language.number(found.rows.into())) " "
+                            (frame.text(if found.rows == 1 { general::ROW } else { general::ROWS }))
+                            @if has_many_files { " (" (found.file) ")" }
                         }
-                    }
-                }
-            }
-        }
+                        @for filter in combined {
+                            a href={ "/specification/" (filter.specification.id) "?" (combined_query(filter)) "&lang=" (lang) } rel="nofollow" {
+                                span.hidden { (filter.value) ": " }
+                                (frame.text(msg::FROM_ALL)) " " q { (filter.specification.title) }
+                        }
+                        }
+                        }
+                        }
+                        }
+                        }
+                        }
     }
 }

@@ -13,7 +13,7 @@ use crate::i18n::{general, specification as msg};
 use crate::public::dataset::code_samples::{is_text, row_examples};
 use crate::public::dataset::files::kind;
 use crate::public::dataset::prose;
-use crate::public::table::{cut, kind_name};
+use crate::public::table::{kind_name, truncate};
 
 /// The most columns that are described. The schema has all of them.
 const COLUMNS_MAX: usize = 200;
@@ -35,21 +35,21 @@ pub(crate) fn page(frame: &Frame, specification: &Specification) -> Html {
                 h2 { (frame.text(general::COLUMNS)) }
                 dl.terms {
                     @for term in definition.columns.iter().take(COLUMNS_MAX) {
-                        (column(frame, term, definition.key.contains(&term.name)))
+                        (column_entry(frame, term, definition.key.contains(&term.name)))
                     }
                 }
                 @if definition.columns.len() > COLUMNS_MAX {
                     p { "…" (and_more(frame, definition.columns.len() - COLUMNS_MAX)) }
                 }
             }
-            div { (joining(frame, specification, &api)) (for_programs(frame, specification, &api)) }
+            div { (how_to_join(frame, specification, &api)) (api_section(frame, specification, &api)) }
         }
     };
-    Layout { specification, tab: Tab::Columns, lead, sheet: None }.around(frame, &content)
+    Layout { specification, tab: Tab::Columns, lead, sheet: None }.in_layout(frame, &content)
 }
 
-fn column(frame: &Frame, term: &Term, is_key: bool) -> Html {
-    let list = |label, texts: &[String], max| {
+fn column_entry(frame: &Frame, term: &Term, is_key: bool) -> Html {
+    let labelled_list = |label, texts: &[String], max| {
         html! {
             @if !texts.is_empty() {
                 p.quiet.rests { (frame.text(label)) " " (listed(frame, texts.iter().map(String::as_str), max)) }
@@ -58,24 +58,24 @@ fn column(frame: &Frame, term: &Term, is_key: bool) -> Html {
     };
     html! {
         dt {
-            strong { (cut(term.title.as_deref().unwrap_or(&term.name))) } " "
+            strong { (truncate(term.title.as_deref().unwrap_or(&term.name))) } " "
             @if term.title.is_some() { code { (term.name) } " " }
             span.tag {
                 (frame.text(kind(kind_name(term.kind))))
-                @if let Some(unit) = &term.unit { ", " (cut(unit)) }
+                @if let Some(unit) = &term.unit { ", " (truncate(unit)) }
             }
             @if term.is_required { " " span.tag { (frame.text(general::REQUIRED)) } }
             @if is_key { " " span.tag { (frame.text(msg::KEY)) } }
         }
         dd {
             @if let Some(text) = &term.description { p { (text) } }
-            (list(general::ALLOWED_VALUES, &term.allowed, VALUES_MAX))
-            (list(general::ALIASES, &term.aliases, ALIASES_MAX))
+            (labelled_list(general::ALLOWED_VALUES, &term.allowed, VALUES_MAX))
+            (labelled_list(general::ALIASES, &term.aliases, ALIASES_MAX))
         }
     }
 }
 
-fn joining(frame: &Frame, specification: &Specification, api: &str) -> Html {
+fn how_to_join(frame: &Frame, specification: &Specification, api: &str) -> Html {
     html! {
         section #join {
             h2 { (frame.text(msg::JOIN)) }
@@ -99,9 +99,10 @@ fn joining(frame: &Frame, specification: &Specification, api: &str) -> Html {
     }
 }
 
-fn for_programs(frame: &Frame, specification: &Specification, api: &str) -> Html {
+fn api_section(frame: &Frame, specification: &Specification, api: &str) -> Html {
     let api = frame.absolute(api).unwrap_or_else(|| api.to_owned());
-    let whole = |format, options| download(&format!("{api}/rows"), format, options, Extent::Whole);
+    let download_url =
+        |format, options| download(&format!("{api}/rows"), format, options, Extent::Whole);
     // The IRI is untrusted, and must be quoted for the shell.
     let iri = specification.iri().replace('\'', "'\\''");
 
@@ -111,13 +112,14 @@ fn for_programs(frame: &Frame, specification: &Specification, api: &str) -> Html
             msg::API_COUNT,
             format!("curl '{api}/rows?_typed=true&{}__groupby&__count'", columns::PUBLISHER),
         ),
-        (msg::API_PARQUET, format!("curl -f -o rows.parquet '{}'", whole("parquet", &[]))),
+        (msg::API_PARQUET, format!("curl -f -o rows.parquet '{}'", download_url("parquet", &[]))),
         (msg::API_COVERAGE, format!("curl '{api}/coverage'")),
         (msg::API_JOIN, format!("dela put data.csv --dataset ID --conforms-to '{iri}'")),
     ];
 
-    let texts = specification.definition.columns.iter().filter(|term| is_text(term.kind, None));
-    let texts: Vec<&str> = texts.map(|term| term.name.as_str()).collect();
+    let text_columns =
+        specification.definition.columns.iter().filter(|term| is_text(term.kind, None));
+    let text_columns: Vec<&str> = text_columns.map(|term| term.name.as_str()).collect();
     html! {
         section #api {
             h2 { (frame.text(msg::FOR_PROGRAMS)) }
@@ -129,7 +131,7 @@ fn for_programs(frame: &Frame, specification: &Specification, api: &str) -> Html
                     pre.line { code { (command) } }
                 }
             }
-            (row_examples(frame, &whole("csv", &[("_typed", "true")]), &texts))
+            (row_examples(frame, &download_url("csv", &[("_typed", "true")]), &text_columns))
         }
     }
 }

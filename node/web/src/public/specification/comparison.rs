@@ -40,7 +40,7 @@ use crate::public::table::cells::{aggregate_text, rounded};
 use crate::public::table::combined::page_warnings;
 use crate::public::table::downloads::Downloads;
 use crate::public::table::sheet::{TableView, is_sort};
-use crate::public::table::{self, cut, filters, grouping, keep_refusal, number};
+use crate::public::table::{self, filters, grouping, keep_refusal, number, truncate};
 
 /// The number of bars on a page, which keeps it below 100 kB.
 const BARS: usize = 100;
@@ -64,30 +64,31 @@ pub(crate) struct Comparison {
 }
 
 /// Returns the columns of amounts, the likeliest first.
-fn amounts(sheet: &TableView) -> impl Iterator<Item = &Field> {
-    let position =
+fn amount_columns(sheet: &TableView) -> impl Iterator<Item = &Field> {
+    let coordinates =
         sheet.combined().and_then(|source| source.specification.definition.coordinates());
     grouping::operands(sheet).into_iter().filter(move |field| {
         let column = field.column();
         let key = field.key();
-        column.kind() == Kind::Number
-            && matches!(column.meaning().role, None | Some(ColumnRole::Measure))
-            && !matches!(field.role(), Role::Time | Role::Scale)
-            && position.is_none_or(|(north, east)| key != north && key != east)
+        let is_measure = matches!(column.meaning().role, None | Some(ColumnRole::Measure));
+        let is_axis = matches!(field.role(), Role::Time | Role::Scale);
+        let is_coordinate = coordinates.is_some_and(|(north, east)| key == north || key == east);
+        column.kind() == Kind::Number && is_measure && !is_axis && !is_coordinate
     })
 }
 
 /// Returns the measures that the form offers.
-fn measures(sheet: &TableView, columns_max: usize) -> Vec<Aggregate> {
+fn offered_measures(sheet: &TableView, columns_max: usize) -> Vec<Aggregate> {
     let functions = [Function::Sum, Function::Avg, Function::Median, Function::Min, Function::Max];
-    let of_amounts = amounts(sheet)
+    let amount_measures = amount_columns(sheet)
         .take(columns_max)
         .flat_map(|field| functions.map(|function| Aggregate::new(field.key(), function)));
-    let texts = sheet.fields().filter(|text| {
+    let text_columns = sheet.fields().filter(|text| {
         matches!(text.column().kind(), Kind::Text | Kind::Code) && text.key() != PUBLISHER
     });
-    let counts = texts.take(columns_max).map(|text| Aggregate::new(text.key(), Function::Distinct));
-    [row_count()].into_iter().chain(of_amounts).chain(counts).collect()
+    let distinct_counts =
+        text_columns.take(columns_max).map(|text| Aggregate::new(text.key(), Function::Distinct));
+    [row_count()].into_iter().chain(amount_measures).chain(distinct_counts).collect()
 }
 
 fn row_count() -> Aggregate {
@@ -98,13 +99,15 @@ fn row_count() -> Aggregate {
 /// of dated events, and otherwise the number of rows.
 fn chosen_measure(sheet: &TableView, source: &CombinedTable) -> Option<Aggregate> {
     if let Some(key) = sheet.chart.wish().measure {
-        return measures(sheet, usize::MAX).into_iter().find(|measure| measure.key() == key);
+        return offered_measures(sheet, usize::MAX)
+            .into_iter()
+            .find(|measure| measure.key() == key);
     }
     Some(default_measure(source))
 }
 
 fn is_by_name(sheet: &TableView) -> bool {
-    sheet.given("_sort") == PUBLISHER
+    sheet.parameter("_sort") == PUBLISHER
 }
 
 impl Comparison {
@@ -147,15 +150,16 @@ impl Comparison {
         source: &CombinedTable,
         relation: Relation,
     ) -> Result<Self, TableError> {
-        let mut parameters = core::mem::take(&mut sheet.question.rest);
+        let mut parameters = core::mem::take(&mut sheet.table_request.rest);
         parameters.retain(|(name, value)| {
-            sheet.selects_rows(name) || name == "_after" || (name == "_sort" && value == PUBLISHER)
+            let sorts_by_publisher = name == "_sort" && value == PUBLISHER;
+            sheet.selects_rows(name) || name == "_after" || sorts_by_publisher
         });
-        sheet.question.rest = parameters;
+        sheet.table_request.rest = parameters;
         let measure = chosen_measure(sheet, source);
         let figures = measure
             .as_ref()
-            .map(|aggregate| keep_refusal(figures(sheet, source, aggregate, &relation)));
+            .map(|aggregate| keep_refusal(ordered_figures(sheet, source, aggregate, &relation)));
         Ok(Self {
             choices: filters::choices(sheet)?,
             figures: figures.transpose()?,
@@ -167,8 +171,22 @@ impl Comparison {
     }
 }
 
+/// Returns whether a publisher's files or its agency's records are missing from a combined table.
+fn lacks_rows_of(source: &CombinedTable, publisher: &str) -> bool {
+    let has_missing_file = source.missing.iter().any(|missing| {
+        missing.participant.publisher == publisher && missing.reason.makes_partial()
+    });
+    let has_missing_records = || {
+        let participants = source.sources.iter().map(|file| &file.participant);
+        participants.filter(|participant| participant.publisher == publisher).any(|participant| {
+            source.gaps.iter().any(|gap| gap.agency == Some(participant.named.agency))
+        })
+    };
+    has_missing_file || has_missing_records()
+}
+
 /// Returns the figures in the order of the page.
-fn figures(
+fn ordered_figures(
     sheet: &TableView,
     source: &CombinedTable,
     measure: &Aggregate,
@@ -179,7 +197,8 @@ fn figures(
     if !is_by_name(sheet) {
         figures.sort_by_size();
     }
-    figures.basis.warnings = page_warnings(figures.basis.warnings, true);
+    let is_figure = true;
+    figures.basis.warnings = page_warnings(figures.basis.warnings, is_figure);
     // This page shows each period beside its bar.
     figures.basis.warnings.retain(|warning| !warning.is(WarningCode::UnequalPeriods));
     Ok(figures)
@@ -197,12 +216,16 @@ pub(crate) fn page(
     let view = comparison.view(frame, source, sheet);
     let picture = &comparison.picture;
 
-    let measures = form(frame, sheet, comparison.measure.as_ref(), &relation.fields(frame, source));
-    let actions = picture.actions(frame, sheet, &html! {
-        (folded("extras", frame.text(msg::MEASURES), view.is_none(), &measures))
+    let measure_form =
+        form(frame, sheet, comparison.measure.as_ref(), &relation.fields(frame, source));
+    let is_form_open = view.is_none();
+    let other_actions = html! {
+        (folded("extras", frame.text(msg::MEASURES), is_form_open, &measure_form))
         (filters::form(frame, sheet, &comparison.choices))
-        @if let Some(view) = view.as_ref().filter(|it| !it.figures.all.is_empty()) { (view.downloads(picture)) }
-    });
+        @if let Some(view) = &view && !view.figures.all.is_empty() { (view.downloads(picture)) }
+    };
+    let actions = picture.actions(frame, sheet, &other_actions);
+    let has_map = false;
 
     let content = html! {
         @if source.table.rows() == 0 {
@@ -217,13 +240,13 @@ pub(crate) fn page(
                     _ => div.errors role="alert" { p { (frame.text(msg::UNKNOWN_MEASURE)) } },
                 }
             }
-            (filters::search(frame, sheet, false))
+            (filters::search(frame, sheet, has_map))
         }
     };
 
     let lead = lead(frame, source);
     Layout { specification, tab: Tab::Comparison, lead, sheet: Some(sheet) }
-        .around(&picture.previewed(frame, sheet), &content)
+        .in_layout(&picture.previewed(frame, sheet), &content)
 }
 
 /// Shows the form that chooses the measure and its relation.
@@ -231,11 +254,12 @@ fn form(frame: &Frame, sheet: &TableView, chosen: Option<&Aggregate>, relation: 
     let option = |measure: &Aggregate| {
         (measure.key(), aggregate::name(frame.language, &sheet.table, measure))
     };
-    let options: Vec<_> = measures(sheet, MEASURES_MAX).iter().map(option).collect();
+    let options: Vec<_> = offered_measures(sheet, MEASURES_MAX).iter().map(option).collect();
+    let chosen_view = sheet.chart.pairs().filter(|(name, _)| *name == visualisation::VIEW);
     html! {
         div.change.measures {
             form method="get" action=(format!("{}#result", sheet.path())) {
-                (sheet.hidden_fields(frame, sheet.non_empty_pairs().chain(sheet.chart.pairs().filter(|(name, _)| *name == visualisation::VIEW))))
+                (sheet.hidden_fields(frame, sheet.non_empty_pairs().chain(chosen_view)))
                 (grouping::select(frame, (MEASURE, msg::MEASURE), &options, chosen.map(option).as_ref()))
                 (relation)
                 button.button.second type="submit" { (frame.text(general::SHOW)) }
@@ -256,11 +280,11 @@ struct View<'a> {
 
 impl View<'_> {
     /// Names the operation, the column and its unit.
-    fn measured(&self) -> String {
+    fn measure_name(&self) -> String {
         let name = aggregate::name(self.frame.language, &self.sheet.table, self.measure);
         let field =
             if self.has_column() { self.sheet.table.field(&self.measure.column) } else { None };
-        match field.and_then(|field| field.column().unit()).map(cut) {
+        match field.and_then(|field| field.column().unit()).map(truncate) {
             Some(unit) if !name.contains(&format!("({unit})")) => format!("{name} ({unit})"),
             _ => name,
         }
@@ -273,7 +297,7 @@ impl View<'_> {
     fn show(&self, picture: &Picture) -> Html {
         let Self { frame, sheet, figures, .. } = *self;
         if figures.all.is_empty() {
-            let is_search = !sheet.given("_search").is_empty();
+            let is_search = !sheet.parameter("_search").is_empty();
             return html! {
                 h2.count { (frame.text(if is_search { files::NO_ROWS_FOUND } else { files::NO_ROWS })) }
                 (reading::warnings(frame, &figures.basis.warnings))
@@ -282,9 +306,10 @@ impl View<'_> {
         }
 
         let title = self.title();
-        let is_plain = self.relation.method.compared_as == ComparedAs::Total;
+        let is_among_similar = self.relation.method.similar_to.is_some();
+        let is_adjusted = self.relation.method.compared_as != ComparedAs::Total || is_among_similar;
         let total = figures.all.len();
-        let after = sheet.given("_after").parse::<usize>().unwrap_or(0).min(total);
+        let after = sheet.parameter("_after").parse::<usize>().unwrap_or(0).min(total);
         let end = total.min(after + BARS);
         let is_map = picture.figures.iter().any(|figure| figure.view() == visualisation::View::Map);
 
@@ -298,60 +323,67 @@ impl View<'_> {
             (self.relation.source(frame, &figures.population))
             (self.period_warning())
             (reading::warnings(frame, &figures.basis.warnings))
-            (self.without_duplicates())
+            (self.exclude_duplicates_link())
             (filters::remedies(frame, sheet, &figures.basis.warnings))
             @if is_map { (picture.show(frame, sheet)) } @else { (self.bars(&title, after..end)) }
             @if !is_map && total > BARS { (table::paging(frame, sheet, after..end, total, BARS)) }
             @if self.measure.function == Function::Avg { p.quiet.rests { (frame.text(groups::ROUNDED)) } }
             @if total > 2 { (self.order_link()) }
-            @if self.relation.method.similar_to.is_none() { (self.unmatched()) }
+            @if !is_among_similar { (self.unmatched_publishers()) }
             (table::basis::show(frame, &figures.basis.publishers, &figures.basis.notes))
             (self.sql_link())
-            @if !is_plain || self.relation.method.similar_to.is_some() { p.quiet.rests { (frame.text(msg::DOWNLOADS_TOTALS)) } }
+            @if is_adjusted { p.quiet.rests { (frame.text(msg::DOWNLOADS_TOTALS)) } }
         }
     }
 
     /// Warns that the publishers cover different periods, and links to the one that they share.
     fn period_warning(&self) -> Html {
-        let Self { frame, sheet, figures, .. } = *self;
-        let link = |(column, days): (&str, DayRange)| {
-            let from = format!("{column}__greater");
-            let to = format!("{column}__less");
-            // A numeric time column holds years, so the ISO dates are cut to their first four
-            // digits.
-            let has_years = sheet
-                .table
-                .field(column)
-                .is_some_and(|field| field.column().kind() == Kind::Number);
-            let ends = days.ends().map(|end| if has_years { format!("{end:.4}") } else { end });
-            let added =
-                [from.as_str(), to.as_str()].into_iter().zip(ends.iter().map(String::as_str));
-            let link = sheet.link(frame, |name, _| name != from && name != to, added);
-            html! {
-                a href=(format!("{link}#result")) rel="nofollow" {
-                    (frame.text(msg::COMMON_PERIOD)) " (" (days) ")"
-                }
-            }
-        };
+        let periods = &self.figures.basis.periods;
+        if !periods.differ() {
+            return html! {};
+        }
+        let time_column = self.source.specification.definition.time_column();
         html! {
-            @if figures.basis.periods.differ() {
-                p.warning.doubts #periods role="note" {
-                    span aria-hidden="true" { "⚠ " } (frame.text(msg::PERIODS_DIFFER)) " "
-                    (self.source.specification.definition.time_column().zip(figures.basis.periods.common()).map_or_default(link))
+            p.warning.doubts #periods role="note" {
+                span aria-hidden="true" { "⚠ " } (self.frame.text(msg::PERIODS_DIFFER)) " "
+                @if let (Some(column), Some(days)) = (time_column, periods.common()) {
+                    (self.common_period_link(column, days))
                 }
             }
         }
     }
 
-    /// Links to the same comparison without the duplicates, if it may count any.
-    fn without_duplicates(&self) -> Html {
-        let Self { frame, sheet, figures, .. } = *self;
-        let is_useful =
-            figures.basis.warnings.iter().any(|warning| warning.is(WarningCode::Duplicates))
-                && sheet.given(DUPLICATE).is_empty();
+    fn common_period_link(&self, time_column: &str, days: DayRange) -> Html {
+        let Self { frame, sheet, .. } = *self;
+        let from = format!("{time_column}__greater");
+        let to = format!("{time_column}__less");
+
+        // A numeric time column holds years, so the ISO dates are cut to their first four digits.
+        let has_years = sheet
+            .table
+            .field(time_column)
+            .is_some_and(|field| field.column().kind() == Kind::Number);
+        let [first, last] =
+            days.ends().map(|day| if has_years { format!("{day:.4}") } else { day });
+
+        let range = [(from.as_str(), first.as_str()), (to.as_str(), last.as_str())];
+        let link = sheet.link(frame, |name, _| name != from && name != to, range);
         html! {
-            @if is_useful {
-                @let link = sheet.link(frame, |_, _| true, [(DUPLICATE, "false")]);
+            a href=(format!("{link}#result")) rel="nofollow" {
+                (frame.text(msg::COMMON_PERIOD)) " (" (days) ")"
+            }
+        }
+    }
+
+    /// Links to the same comparison without the duplicates, if it may count any.
+    fn exclude_duplicates_link(&self) -> Html {
+        let Self { frame, sheet, figures, .. } = *self;
+        let counts_duplicates =
+            figures.basis.warnings.iter().any(|warning| warning.is(WarningCode::Duplicates))
+                && sheet.parameter(DUPLICATE).is_empty();
+        html! {
+            @if counts_duplicates {
+                @let link = sheet.link_with(frame, [(DUPLICATE, "false")]);
                 p.rests { a href=(format!("{link}#result")) rel="nofollow" { (frame.text(msg::EXCLUDE_DUPLICATES)) } }
             }
         }
@@ -366,8 +398,8 @@ impl View<'_> {
         let fraction = |value: f64| (value - least) / (greatest - least).max(f64::MIN_POSITIVE);
 
         let path = Tab::Rows.path(&self.source.specification);
-        let has_periods = figures.basis.periods.differ();
-        let link = |bar: &Figure| {
+        let periods_differ = figures.basis.periods.differ();
+        let rows_url = |bar: &Figure| {
             let is_kept = |name: &str, _: &str| sheet.selects_rows(name) && name != PUBLISHER;
             let link = sheet.link_to(&path, frame, is_kept, [(PUBLISHER, bar.publisher.as_str())]);
             format!("{link}#result")
@@ -377,22 +409,22 @@ impl View<'_> {
             table.comparison #rows aria-label=(title) {
                 thead.hidden { tr {
                     th scope="col" { (sheet.label(PUBLISHER)) }
-                    th scope="col" { @if self.relation.method.compared_as == ComparedAs::Total { (self.measured()) } @else { (title) } }
+                    th scope="col" { @if self.relation.method.compared_as == ComparedAs::Total { (self.measure_name()) } @else { (title) } }
                 } }
                 tbody { @for bar in figures.all.get(shown).unwrap_or_default() { tr {
                     th scope="row" {
-                        a href=(link(bar)) rel="nofollow" { (cut(&bar.publisher)) }
-                        @let notes = self.notes(bar, has_periods);
+                        a href=(rows_url(bar)) rel="nofollow" { (truncate(&bar.publisher)) }
+                        @let notes = self.bar_notes(bar, periods_differ);
                         @if !notes.is_empty() { " " small { (notes.join(" · ")) } }
                     }
-                    td { (ranking::bar(fraction(0.0), fraction(bar.value.unwrap_or_default()))) span { (self.text(bar)) } }
+                    td { (ranking::bar(fraction(0.0), fraction(bar.value.unwrap_or_default()))) span { (self.value_text(bar)) } }
                 } } }
             }
         }
     }
 
     /// Returns the facts beside a publisher's name that its figure must be read with.
-    fn notes(&self, bar: &Figure, has_periods: bool) -> Vec<String> {
+    fn bar_notes(&self, bar: &Figure, periods_differ: bool) -> Vec<String> {
         let Self { frame, source, figures, .. } = *self;
         let mut notes = Vec::new();
         if self.has_column() {
@@ -412,17 +444,12 @@ impl View<'_> {
         if self.relation.method.compared_as == ComparedAs::Change && bar.value.is_none() {
             notes.push(frame.text(msg::NO_EARLIER).to_owned());
         }
-        if has_periods {
+        if periods_differ {
             let period = figures.basis.periods.of(&bar.publisher).map(ToString::to_string);
             notes.push(period.unwrap_or_else(|| frame.text(msg::NO_PERIOD).to_owned()));
         }
 
-        let lost = source.missing.iter().filter(|missing| missing.reason.makes_partial());
-        let outdated = source.sources.iter().map(|file| &file.participant).filter(|participant| {
-            source.gaps.iter().any(|gap| gap.agency == Some(participant.named.agency))
-        });
-        let mut incomplete = lost.map(|missing| &missing.participant).chain(outdated);
-        if incomplete.any(|participant| participant.publisher == bar.publisher) {
+        if lacks_rows_of(source, &bar.publisher) {
             notes.push(format!("⚠ {}", frame.text(msg::INCOMPLETE)));
         }
 
@@ -440,16 +467,16 @@ impl View<'_> {
         notes
     }
 
-    fn text(&self, bar: &Figure) -> String {
+    fn value_text(&self, bar: &Figure) -> String {
         let language = self.frame.language;
-        let basis = self.relation.method.compared_as;
-        let text = bar.value.and_then(|value| match basis {
+        let compared_as = self.relation.method.compared_as;
+        let text = bar.value.and_then(|value| match compared_as {
             ComparedAs::Total => {
                 aggregate_text(self.sheet, self.figures.field.as_ref()?, &bar.cell)
             }
             ComparedAs::PerInhabitant => Some(rounded(language, &value.to_string())),
             ComparedAs::Share | ComparedAs::Change => {
-                let sign = if basis == ComparedAs::Change && value > 0.0 { "+" } else { "" };
+                let sign = if compared_as == ComparedAs::Change && value > 0.0 { "+" } else { "" };
                 Some(format!("{sign}{}\u{a0}%", amount(language, value, 1)))
             }
         });
@@ -479,17 +506,17 @@ impl View<'_> {
     }
 
     /// Names the publishers that take part, but have no matching rows.
-    fn unmatched(&self) -> Html {
+    fn unmatched_publishers(&self) -> Html {
         let frame = self.frame;
-        let mut others = publishers(self.source);
+        let mut unmatched = publishers(self.source);
         for bar in &self.figures.all {
-            others.remove(bar.publisher.as_str());
+            unmatched.remove(bar.publisher.as_str());
         }
         html! {
-            @if !others.is_empty() {
-                details.remarks #unmatched open[others.len() <= super::NAMED_MAX] {
-                    summary { (frame.text(msg::NO_MATCHES_FROM)) " (" (number(frame, others.len())) ")" }
-                    p { (listed(frame, others.iter().copied(), UNMATCHED_MAX)) }
+            @if !unmatched.is_empty() {
+                details.remarks #unmatched open[unmatched.len() <= super::NAMED_MAX] {
+                    summary { (frame.text(msg::NO_MATCHES_FROM)) " (" (number(frame, unmatched.len())) ")" }
+                    p { (listed(frame, unmatched.iter().copied(), UNMATCHED_MAX)) }
                 }
             }
         }

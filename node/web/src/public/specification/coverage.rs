@@ -20,7 +20,7 @@ use crate::i18n::{general, specification as msg};
 use crate::public::dataset::files::rows;
 use crate::public::dataset::{date, reading};
 use crate::public::table::combined::page_warnings;
-use crate::public::table::{cut, number, pages};
+use crate::public::table::{number, pages, truncate};
 
 /// The number of datasets on a page, which keeps it below 100 kB.
 const DATASETS: usize = 100;
@@ -35,10 +35,10 @@ const VERSION_DIGITS: usize = 16;
 pub(crate) fn page(frame: &Frame, source: &CombinedTable, after: usize, today: Day) -> Html {
     let specification = &*source.specification;
     let content = html! {
-        (figures(frame, source))
+        (key_figures(frame, source))
         (reading::warnings(frame, &page_warnings(source.warnings.clone(), false)))
-        (missing(frame, source))
-        (included(frame, source, after))
+        (missing_datasets(frame, source))
+        (included_datasets(frame, source, after))
         @if !source.skipped.is_empty() {
             details.remarks #skipped {
                 summary { (frame.text(msg::SKIPPED)) " (" (number(frame, source.skipped.len())) ")" }
@@ -51,13 +51,13 @@ pub(crate) fn page(frame: &Frame, source: &CombinedTable, after: usize, today: D
         }
     };
     let lead = lead(frame, source);
-    Layout { specification, tab: Tab::Coverage, lead, sheet: None }.around(frame, &content)
+    Layout { specification, tab: Tab::Coverage, lead, sheet: None }.in_layout(frame, &content)
 }
 
-fn figures(frame: &Frame, source: &CombinedTable) -> Html {
+fn key_figures(frame: &Frame, source: &CombinedTable) -> Html {
     let deviating: u64 = source.sources.iter().map(|file| file.report.deviating_rows).sum();
     let duplicates: u64 = source.sources.iter().map(|file| file.duplicates).sum();
-    let linked = |count: u64, filter: (&str, &str)| {
+    let count_with_link = |count: u64, filter: (&str, &str)| {
         let link = rows_link(frame, &source.specification, &[filter]);
         html! {
             strong { (frame.language.number(count)) }
@@ -68,9 +68,9 @@ fn figures(frame: &Frame, source: &CombinedTable) -> Html {
         dl.figures {
             div { dt { (frame.text(msg::PUBLISHERS_INCLUDED)) } dd { strong { (number(frame, publishers(source).len())) } } }
             div { dt { (frame.text(msg::ROWS)) } dd { strong { (number(frame, source.table.rows())) } } }
-            div { dt { (frame.text(msg::DEVIATING_ROWS)) } dd { (linked(deviating, (&deviating_filter(), ""))) } }
+            div { dt { (frame.text(msg::DEVIATING_ROWS)) } dd { (count_with_link(deviating, (&deviating_filter(), ""))) } }
             @if !source.specification.definition.key.is_empty() {
-                div { dt { (frame.text(msg::DUPLICATES)) } dd { (linked(duplicates, (columns::DUPLICATE, "true"))) } }
+                div { dt { (frame.text(msg::DUPLICATES)) } dd { (count_with_link(duplicates, (columns::DUPLICATE, "true"))) } }
             }
         }
     }
@@ -80,61 +80,66 @@ fn figures(frame: &Frame, source: &CombinedTable) -> Html {
 fn participant_link(frame: &Frame, source: &CombinedTable, participant: &Participant) -> Html {
     let path =
         format!("{}/{}", Tab::Coverage.path(&source.specification), participant.named.dataset);
-    html! { a href=(frame.path(&path)) { (cut(&participant.publisher)) } }
+    html! { a href=(frame.path(&path)) { (truncate(&participant.publisher)) } }
 }
 
 /// Lists the datasets whose rows are missing, under each reason.
-fn missing(frame: &Frame, source: &CombinedTable) -> Html {
+fn missing_datasets(frame: &Frame, source: &CombinedTable) -> Html {
     let mut by_reason: BTreeMap<_, Vec<&MissingData>> = BTreeMap::new();
     for file in &source.missing {
         // The reasons that make the table partial are sorted first.
         by_reason.entry((!file.reason.makes_partial(), file.reason.code())).or_default().push(file);
     }
 
-    let entry = |files: &[&MissingData]| {
-        let Some(first) = files.first() else { return html! {} };
-        html! {
-            (participant_link(frame, source, &first.participant))
-            @if files.len() > 1 {
-                " (" (number(frame, files.len())) " " (frame.text(msg::FILES)) ")"
-            } @else if let Some(file) = &first.file {
-                " (" (cut(file)) ")"
-            }
-        }
-    };
-
-    let reason = |all: &[&MissingData]| {
-        let datasets: Vec<_> =
-            all.chunk_by(|a, b| a.participant.named == b.participant.named).collect();
-        html! {
-            dt { @if let Some(first) = all.first() { (reading::message(frame, &first.reason.message())) } }
-            dd {
-                @for (place, files) in datasets.iter().take(NAMED_MAX).enumerate() {
-                    @if place > 0 { ", " }
-                    (entry(files))
-                }
-                (and_more(frame, datasets.len().saturating_sub(NAMED_MAX)))
-            }
-        }
-    };
-
     html! {
         @if !by_reason.is_empty() {
             section #missing {
                 h2 { (frame.text(msg::MISSING)) }
-                dl { @for all in by_reason.values() { (reason(all)) } }
+                dl { @for files in by_reason.values() { (reason_with_datasets(frame, source, files)) } }
             }
         }
     }
 }
 
+/// States the reason that some files share, and names their datasets.
+fn reason_with_datasets(frame: &Frame, source: &CombinedTable, files: &[&MissingData]) -> Html {
+    let by_dataset: Vec<_> =
+        files.chunk_by(|a, b| a.participant.named == b.participant.named).collect();
+    html! {
+        dt { @if let Some(first) = files.first() { (reading::message(frame, &first.reason.message())) } }
+        dd {
+            @for (index, files) in by_dataset.iter().take(NAMED_MAX).enumerate() {
+                @if index > 0 { ", " }
+                (dataset_with_missing_files(frame, source, files))
+            }
+            (and_more(frame, by_dataset.len().saturating_sub(NAMED_MAX)))
+        }
+    }
+}
+
+fn dataset_with_missing_files(
+    frame: &Frame,
+    source: &CombinedTable,
+    files: &[&MissingData],
+) -> Html {
+    let Some(first) = files.first() else { return html! {} };
+    html! {
+        (participant_link(frame, source, &first.participant))
+        @if files.len() > 1 {
+            " (" (number(frame, files.len())) " " (frame.text(msg::FILES)) ")"
+        } @else if let Some(file) = &first.file {
+            " (" (truncate(file)) ")"
+        }
+    }
+}
+
 /// Lists a page of the datasets that have rows in the table.
-fn included(frame: &Frame, source: &CombinedTable, after: usize) -> Html {
+fn included_datasets(frame: &Frame, source: &CombinedTable, after: usize) -> Html {
     let datasets = source.sources.chunk_by(|a, b| a.participant.named == b.participant.named);
     let datasets: Vec<&[IncludedFile]> = datasets.collect();
     let after = after.min(datasets.len());
     let shown = after..datasets.len().min(after + DATASETS);
-    let link = |after: usize| {
+    let page_url = |after: usize| {
         let pairs = [("lang", frame.language.tag()), ("after", &after.to_string())];
         format!("{}#included", url::with_query(&Tab::Coverage.path(&source.specification), pairs))
     };
@@ -144,9 +149,9 @@ fn included(frame: &Frame, source: &CombinedTable, after: usize) -> Html {
             section #included {
                 h2 { (frame.text(msg::INCLUDED)) }
                 ul.participants {
-                    @for files in datasets.iter().skip(after).take(DATASETS) { li { (dataset(frame, source, files)) } }
+                    @for files in datasets.iter().skip(after).take(DATASETS) { li { (dataset_line(frame, source, files)) } }
                 }
-                @if datasets.len() > DATASETS { (pages(frame, shown, datasets.len(), DATASETS, link)) }
+                @if datasets.len() > DATASETS { (pages(frame, shown, datasets.len(), DATASETS, page_url)) }
             }
         }
     }
@@ -157,22 +162,22 @@ pub(super) fn signer(frame: &Frame, participant: &Participant) -> Html {
     let named = participant.named;
     html! {
         @if !participant.is_agency {
-            ", " (frame.via(&named.agency, &named.dataset)) " " (cut(&participant.agency_name))
+            ", " (frame.via(&named.agency, &named.dataset)) " " (truncate(&participant.agency_name))
         }
         @if participant.is_attached { ". " (frame.text(crate::i18n::listings::ATTACHED)) }
     }
 }
 
 /// Shows the files of one dataset in a line.
-fn dataset(frame: &Frame, source: &CombinedTable, files: &[IncludedFile]) -> Html {
+fn dataset_line(frame: &Frame, source: &CombinedTable, files: &[IncludedFile]) -> Html {
     let Some(IncludedFile { participant, .. }) = files.first() else { return html! {} };
     let title = frame.language.choose_text(&participant.title);
-    let findings = findings(frame, files);
+    let findings = count_findings(frame, files);
     html! {
         div {
             (participant_link(frame, source, participant))
             small {
-                @if let Some((title, lang)) = title { span lang=[lang] { (cut(title)) } }
+                @if let Some((title, lang)) = title { span lang=[lang] { (truncate(title)) } }
                 (signer(frame, participant))
             }
         }
@@ -188,7 +193,8 @@ fn dataset(frame: &Frame, source: &CombinedTable, files: &[IncludedFile]) -> Htm
 /// States the rows, the newest edition and the period of some files.
 pub(super) fn extent(frame: &Frame, files: &[IncludedFile]) -> Html {
     let periods = || files.iter().filter_map(|file| file.report.period.as_ref());
-    let period = periods().map(|(first, _)| first).min().zip(periods().map(|(_, last)| last).max());
+    let first_day = periods().map(|(first, _)| first).min();
+    let last_day = periods().map(|(_, last)| last).max();
     html! {
         (rows(frame, files.iter().map(|file| file.report.rows).sum()))
         @if files.len() > 1 { ", " (number(frame, files.len())) " " (frame.text(msg::FILES)) }
@@ -196,38 +202,35 @@ pub(super) fn extent(frame: &Frame, files: &[IncludedFile]) -> Html {
             ", " (frame.text(if files.len() > 1 { msg::NEWEST_OF } else { msg::EDITION_OF })) " "
             (date(&newest.to_string()))
         }
-        @if let Some((first, last)) = period {
+        @if let (Some(first), Some(last)) = (first_day, last_day) {
             " " small { (frame.text(msg::PERIOD)) " " (date(first)) " – " (date(last)) }
         }
     }
 }
 
 /// Counts each kind of finding in some files.
-fn findings(frame: &Frame, files: &[IncludedFile]) -> Vec<String> {
+fn count_findings(frame: &Frame, files: &[IncludedFile]) -> Vec<String> {
     let reports = || files.iter().map(|file| &file.report);
-    let located = || reports().filter_map(|report| report.coordinates.as_ref());
-    let absent = reports().map(|report| report.missing_required.len() as u64).max();
+    let coordinates = || reports().filter_map(|report| report.coordinates.as_ref());
+
+    let deviating_rows = reports().map(|report| report.deviating_rows).sum();
+    let absent_columns =
+        reports().map(|report| report.missing_required.len() as u64).max().unwrap_or(0);
+    let duplicates = files.iter().map(|file| file.duplicates).sum();
+    let swapped = coordinates().map(|summary| summary.swapped).sum();
+    let unplaced = coordinates()
+        .map(|summary| summary.unsupported + summary.implausible + summary.missing)
+        .sum();
+    let warnings = reports().map(|report| report.warnings.len() as u64).sum();
 
     let counts = [
-        (reports().map(|report| report.deviating_rows).sum(), [msg::ONE_DEVIATES, msg::DEVIATE]),
-        (absent.unwrap_or(0), [msg::ONE_REQUIRED_ABSENT, msg::REQUIRED_ABSENT]),
-        (
-            files.iter().map(|file| file.duplicates).sum(),
-            [msg::ONE_DUPLICATE, msg::SOME_DUPLICATES],
-        ),
-        (located().map(|summary| summary.swapped).sum(), [msg::ONE_TURNED, msg::TURNED]),
-        (
-            located()
-                .map(|summary| summary.unsupported + summary.implausible + summary.missing)
-                .sum(),
-            [msg::ONE_UNPLACED, msg::UNPLACED],
-        ),
-        (
-            reports().map(|report| report.warnings.len() as u64).sum(),
-            [msg::ONE_WARNING, msg::WARNINGS],
-        ),
+        (deviating_rows, [msg::ONE_DEVIATES, msg::DEVIATE]),
+        (absent_columns, [msg::ONE_REQUIRED_ABSENT, msg::REQUIRED_ABSENT]),
+        (duplicates, [msg::ONE_DUPLICATE, msg::SOME_DUPLICATES]),
+        (swapped, [msg::ONE_TURNED, msg::TURNED]),
+        (unplaced, [msg::ONE_UNPLACED, msg::UNPLACED]),
+        (warnings, [msg::ONE_WARNING, msg::WARNINGS]),
     ];
-
     let present = counts.into_iter().filter(|(count, _)| *count > 0);
     present.map(|(count, noun)| frame.counted(count, noun)).collect()
 }
@@ -238,10 +241,10 @@ pub(super) fn skipped(frame: &Frame, files: &[&SkippedFile]) -> Html {
         ul {
             @for file in files.iter().take(NAMED_MAX) {
                 li {
-                    (cut(&file.participant.publisher)) ": " (cut(&file.file))
+                    (truncate(&file.participant.publisher)) ": " (truncate(&file.file))
                     @if let Some(table) = file.table { " (" (frame.text(msg::TABLE)) " " (table + 1) ")" } " "
                     @match &file.same_as {
-                        Some(other) => { (frame.text(msg::SAME_ROWS_AS)) " " (cut(other)) },
+                        Some(other) => { (frame.text(msg::SAME_ROWS_AS)) " " (truncate(other)) },
                         None => { (frame.text(msg::OTHER_KIND)) },
                     }
                     "."
@@ -290,7 +293,7 @@ pub(crate) fn counties(absent: &[&Municipality]) -> Html {
 
 /// Shows the licence with this key, and its permissions.
 pub(super) fn licence(frame: &Frame, key: &str) -> Html {
-    let label = cut(&vocabulary::licence_label(key, frame.language));
+    let label = truncate(&vocabulary::licence_label(key, frame.language));
     html! {
         @match vocabulary::licence_iri(key) {
             Some(address) => a href=(address) rel="external noopener license" { (label) },
@@ -301,11 +304,11 @@ pub(super) fn licence(frame: &Frame, key: &str) -> Html {
 }
 
 fn licences(frame: &Frame, source: &CombinedTable) -> Html {
-    let mut holders: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
+    let mut publishers_by_licence: BTreeMap<&str, BTreeSet<&str>> = BTreeMap::new();
     for IncludedFile { participant, .. } in &source.sources {
         let unstated = participant.licences.is_empty().then_some("none");
         for key in participant.licences.iter().map(String::as_str).chain(unstated) {
-            holders.entry(key).or_default().insert(&participant.publisher);
+            publishers_by_licence.entry(key).or_default().insert(&participant.publisher);
         }
     }
     html! {
@@ -313,7 +316,7 @@ fn licences(frame: &Frame, source: &CombinedTable) -> Html {
             h2 { (frame.text(general::LICENCES)) }
             p { (frame.text(msg::LICENCES_TEXT)) }
             dl {
-                @for (key, publishers) in holders.iter().take(NAMED_MAX) {
+                @for (key, publishers) in publishers_by_licence.iter().take(NAMED_MAX) {
                     dt { (licence(frame, key)) }
                     dd { (super::names(frame, publishers)) }
                 }
@@ -325,17 +328,18 @@ fn licences(frame: &Frame, source: &CombinedTable) -> Html {
 fn citation(frame: &Frame, source: &CombinedTable, today: Day) -> Html {
     let specification = &*source.specification;
     let path = Tab::Rows.path(specification);
+    let incomplete_note = if source.is_partial() {
+        format!(", {}", frame.text(msg::INCOMPLETE))
+    } else {
+        String::new()
+    };
     let text = format!(
         "{} ({}). {} [{}{}], {} {}. {} {today}. {}",
         super::names(frame, &publishers(source)),
         today.year(),
         specification.title,
         frame.text(msg::COMBINED_TABLE),
-        if source.is_partial() {
-            format!(", {}", frame.text(msg::INCOMPLETE))
-        } else {
-            String::new()
-        },
+        incomplete_note,
         frame.text(msg::VERSION),
         source.version.get(..VERSION_DIGITS).unwrap_or(&source.version),
         frame.text(msg::RETRIEVED),

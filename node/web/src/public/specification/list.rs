@@ -15,7 +15,7 @@ use maud::{Html, html};
 use super::Tab;
 use crate::components::layout::Frame;
 use crate::i18n::specification as msg;
-use crate::public::table::{cut, pages};
+use crate::public::table::{pages, truncate};
 
 /// The number of specifications on a page of the list.
 const LISTED: usize = 50;
@@ -31,8 +31,8 @@ const RANKED_MAX: usize = 200;
 pub(super) fn author(frame: &Frame, specification: &Specification) -> Html {
     html! {
         (frame.text(msg::SPECIFIED_BY)) " "
-        a href=(frame.path(&format!("/agency/{}", specification.agency))) { (cut(&specification.agency_name)) }
-        @if let Some(version) = &specification.version { ", " (frame.text(msg::VERSION)) " " (cut(version)) }
+        a href=(frame.path(&format!("/agency/{}", specification.agency))) { (truncate(&specification.agency_name)) }
+        @if let Some(version) = &specification.version { ", " (frame.text(msg::VERSION)) " " (truncate(version)) }
     }
 }
 
@@ -41,12 +41,12 @@ fn summary(frame: &Frame, specification: &Specification, datasets: Option<u64>) 
     let link = |tab: Tab| {
         html! {
             a href=(frame.path(&tab.path(specification))) {
-                (frame.text(tab.name())) span.hidden { ": " (cut(&specification.title)) }
+                (frame.text(tab.name())) span.hidden { ": " (truncate(&specification.title)) }
             }
         }
     };
     html! {
-        @if let Some(text) = &specification.description { p { (cut(&prose::plain(text))) } }
+        @if let Some(text) = &specification.description { p { (truncate(&prose::plain(text))) } }
         p.by {
             @if let Some(count) = datasets {
                 strong { (frame.counted(count, [msg::ONE_TAKES_PART, msg::TAKE_PART])) } " · "
@@ -60,7 +60,7 @@ fn summary(frame: &Frame, specification: &Specification, datasets: Option<u64>) 
 }
 
 fn title(frame: &Frame, specification: &Specification) -> Html {
-    html! { a href=(frame.path(&Tab::Rows.path(specification))) { (cut(&specification.title)) } }
+    html! { a href=(frame.path(&Tab::Rows.path(specification))) { (truncate(&specification.title)) } }
 }
 
 /// Returns the page that lists the specifications and the campaigns, each from a position.
@@ -70,31 +70,33 @@ pub(crate) fn page(
     after: usize,
     campaigns_after: usize,
 ) -> Result<Html, IndexError> {
-    let all = index.specifications()?;
-    let mut claims: BTreeMap<String, usize> = BTreeMap::new();
-    for iri in all.iter().flat_map(|specification| &specification.iris) {
-        *claims.entry(iri_key(iri)).or_default() += 1;
+    let specifications = index.specifications()?;
+    let mut claims_by_iri: BTreeMap<String, usize> = BTreeMap::new();
+    for iri in specifications.iter().flat_map(|specification| &specification.iris) {
+        *claims_by_iri.entry(iri_key(iri)).or_default() += 1;
     }
 
     // A specification is contested if another one claims one of its IRIs.
     let is_contested = |specification: &Specification| {
-        let own = |key: &str| specification.iris.iter().filter(|iri| iri_key(iri) == key).count();
+        let own_claims =
+            |key: &str| specification.iris.iter().filter(|iri| iri_key(iri) == key).count();
         let mut keys = specification.iris.iter().map(|iri| iri_key(iri));
-        keys.any(|key| claims.get(&key).is_some_and(|count| *count > own(&key)))
+        keys.any(|key| claims_by_iri.get(&key).is_some_and(|count| *count > own_claims(&key)))
     };
 
-    let after = after.min(all.len());
+    let after = after.min(specifications.len());
     let mut shown = Vec::new();
-    for specification in all.iter().skip(after).take(LISTED) {
+    for specification in specifications.iter().skip(after).take(LISTED) {
         shown.push((specification, index.specification_summary(specification)?.datasets));
     }
-    let link = |after: usize| frame.url("/specifications", [("after", after.to_string().as_str())]);
+    let page_url =
+        |after: usize| frame.url("/specifications", [("after", after.to_string().as_str())]);
 
     let main = html! {
         div.wide {
             h1 { (frame.text(msg::TITLE)) }
             p.lede { (frame.text(msg::INTRODUCTION)) }
-            @if all.is_empty() { p { (frame.text(msg::NONE_YET)) } }
+            @if specifications.is_empty() { p { (frame.text(msg::NONE_YET)) } }
             ul.specifications {
                 @for (specification, datasets) in &shown {
                     li {
@@ -104,20 +106,20 @@ pub(crate) fn page(
                     }
                 }
             }
-            @if all.len() > LISTED { (pages(frame, after..after + shown.len(), all.len(), LISTED, link)) }
+            @if specifications.len() > LISTED { (pages(frame, after..after + shown.len(), specifications.len(), LISTED, page_url)) }
             (crate::public::campaigns::list(frame, &index.campaigns()?, campaigns_after))
         }
     };
 
     let frame = frame.with_preview(frame.text(msg::INTRODUCTION), "/specifications");
-    Ok(frame.around(frame.text(msg::TITLE), &html! {}, &main))
+    Ok(frame.in_layout(frame.text(msg::TITLE), &html! {}, &main))
 }
 
 /// Shows the specifications that most datasets have joined, for the start page.
 pub(crate) fn featured(frame: &Frame, index: &Index) -> Result<Html, IndexError> {
     let mut joined = Vec::new();
-    for one in index.specifications()?.into_iter().take(RANKED_MAX) {
-        joined.push((index.specification_summary(&one)?.datasets, one));
+    for specification in index.specifications()?.into_iter().take(RANKED_MAX) {
+        joined.push((index.specification_summary(&specification)?.datasets, specification));
     }
     joined.sort_by_key(|(datasets, _)| Reverse(*datasets));
     Ok(html! {
@@ -125,8 +127,8 @@ pub(crate) fn featured(frame: &Frame, index: &Index) -> Result<Html, IndexError>
             section #specifications {
                 h2 { (frame.text(msg::TITLE)) }
                 ul.specifications {
-                    @for (datasets, one) in joined.iter().take(FEATURED) {
-                        li { h3 { (title(frame, one)) } (summary(frame, one, *datasets)) }
+                    @for (datasets, specification) in joined.iter().take(FEATURED) {
+                        li { h3 { (title(frame, specification)) } (summary(frame, specification, *datasets)) }
                     }
                 }
                 p { a href=(frame.path("/specifications")) { (frame.text(msg::SHOW_ALL)) } }
@@ -142,8 +144,8 @@ pub(crate) fn hits(frame: &Frame, specifications: &[Arc<Specification>]) -> Html
             section #specifications {
                 h2.count { (frame.text(msg::TITLE)) }
                 ul.specifications {
-                    @for one in specifications.iter().take(HITS) {
-                        li { h3 { (title(frame, one)) } (summary(frame, one, None)) }
+                    @for specification in specifications.iter().take(HITS) {
+                        li { h3 { (title(frame, specification)) } (summary(frame, specification, None)) }
                     }
                 }
             }

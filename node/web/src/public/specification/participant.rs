@@ -19,7 +19,7 @@ use crate::i18n::{general, specification as msg};
 use crate::public::dataset::files::rows;
 use crate::public::dataset::reading;
 use crate::public::table::combined::source_link;
-use crate::public::table::{cut, pages};
+use crate::public::table::{pages, truncate};
 
 /// The number of files on a page: a year of monthly ones.
 const FILES: usize = 12;
@@ -37,10 +37,13 @@ pub(crate) fn page(
     dataset: EntityId,
     after: usize,
 ) -> Option<Html> {
-    let is_own = |participant: &Participant| participant.named.dataset == dataset;
-    let files: Vec<_> = source.sources.iter().filter(|file| is_own(&file.participant)).collect();
-    let missing: Vec<_> = source.missing.iter().filter(|file| is_own(&file.participant)).collect();
-    let unneeded: Vec<_> = source.skipped.iter().filter(|file| is_own(&file.participant)).collect();
+    let is_of_dataset = |participant: &Participant| participant.named.dataset == dataset;
+    let files: Vec<_> =
+        source.sources.iter().filter(|file| is_of_dataset(&file.participant)).collect();
+    let missing: Vec<_> =
+        source.missing.iter().filter(|file| is_of_dataset(&file.participant)).collect();
+    let unneeded: Vec<_> =
+        source.skipped.iter().filter(|file| is_of_dataset(&file.participant)).collect();
 
     let participant = files
         .first()
@@ -51,7 +54,7 @@ pub(crate) fn page(
     let specification = &*source.specification;
     let coverage = Tab::Coverage.path(specification);
     let after = after.min(files.len());
-    let link = |after: usize| {
+    let page_url = |after: usize| {
         frame.url(&format!("{coverage}/{dataset}"), [("after", after.to_string().as_str())])
     };
 
@@ -62,15 +65,15 @@ pub(crate) fn page(
             div.warning.doubts role="note" { ul {
                 @for absent in missing.iter().take(LISTED_MAX) {
                     li {
-                        @if let Some(file) = &absent.file { (cut(file)) ": " }
+                        @if let Some(file) = &absent.file { (truncate(file)) ": " }
                         (reading::message(frame, &absent.reason.message()))
                     }
                 }
                 @if missing.len() > LISTED_MAX { li { "…" (and_more(frame, missing.len() - LISTED_MAX)) } }
             } }
         }
-        @for file in files.iter().skip(after).take(FILES) { (report(frame, source, file)) }
-        @if files.len() > FILES { (pages(frame, after..files.len().min(after + FILES), files.len(), FILES, link)) }
+        @for file in files.iter().skip(after).take(FILES) { (file_report(frame, source, file)) }
+        @if files.len() > FILES { (pages(frame, after..files.len().min(after + FILES), files.len(), FILES, page_url)) }
         @if !unneeded.is_empty() {
             h3 { (frame.text(msg::SKIPPED)) }
             (skipped(frame, &unneeded))
@@ -78,15 +81,15 @@ pub(crate) fn page(
     };
 
     let lead = lead(frame, source);
-    Some(Layout { specification, tab: Tab::Coverage, lead, sheet: None }.around(frame, &content))
+    Some(Layout { specification, tab: Tab::Coverage, lead, sheet: None }.in_layout(frame, &content))
 }
 
 fn heading(frame: &Frame, participant: &Participant) -> Html {
     let (title, lang) = frame.title(&participant.title);
     html! {
-        h2 { (cut(&participant.publisher)) }
+        h2 { (truncate(&participant.publisher)) }
         p {
-            a href=(frame.path(&format!("/dataset/{}", participant.named.dataset))) { span lang=[lang] { (cut(title)) } }
+            a href=(frame.path(&format!("/dataset/{}", participant.named.dataset))) { span lang=[lang] { (truncate(title)) } }
             (signer(frame, participant))
             @for key in participant.licences.iter().take(EXAMPLES_MAX) { " · " (licence(frame, key)) }
         }
@@ -99,18 +102,18 @@ fn column_title<'a>(definition: &'a Definition, name: &'a str) -> &'a str {
 }
 
 /// Shows how one file follows the specification.
-fn report(frame: &Frame, source: &CombinedTable, file: &IncludedFile) -> Html {
+fn file_report(frame: &Frame, source: &CombinedTable, file: &IncludedFile) -> Html {
     let specification = &*source.specification;
     let report = &*file.report;
     let dataset = file.participant.named.dataset.to_string();
 
-    let link = |text: Words, filter: Option<(&str, &str)>| {
+    let filtered_rows_link = |text: Words, filter: Option<(&str, &str)>| {
         let mut filters =
             vec![(columns::DATASET, dataset.as_str()), (columns::FILE, file.file.as_str())];
         filters.extend(filter);
         html! {
             a href=(rows_link(frame, specification, &filters)) rel="nofollow" {
-                (frame.text(text)) span.hidden { ": " (cut(&file.file)) }
+                (frame.text(text)) span.hidden { ": " (truncate(&file.file)) }
             }
         }
     };
@@ -118,22 +121,22 @@ fn report(frame: &Frame, source: &CombinedTable, file: &IncludedFile) -> Html {
     html! {
         article.file.measure {
             h3 {
-                (cut(&file.file))
+                (truncate(&file.file))
                 @if file.table > 0 { " (" (frame.text(msg::TABLE)) " " (file.table + 1) ")" }
             }
             p.quiet { (extent(frame, core::slice::from_ref(file))) }
             p.shortcuts {
-                (link(msg::SHOW_ROWS, None))
-                @if report.deviating_rows > 0 { (link(msg::SHOW_DEVIATING, Some((&deviating_filter(), "")))) }
+                (filtered_rows_link(msg::SHOW_ROWS, None))
+                @if report.deviating_rows > 0 { (filtered_rows_link(msg::SHOW_DEVIATING, Some((&deviating_filter(), "")))) }
                 @if file.duplicates > 0 {
-                    span { (link(msg::DUPLICATES, Some((columns::DUPLICATE, "true")))) " (" (frame.language.number(file.duplicates)) ")" }
+                    span { (filtered_rows_link(msg::DUPLICATES, Some((columns::DUPLICATE, "true")))) " (" (frame.language.number(file.duplicates)) ")" }
                 }
             }
             (reading::warnings(frame, &report.warnings))
             @if !report.deviations.is_empty() {
                 ul.findings {
-                    @for found in report.deviations.iter().take(LISTED_MAX) {
-                        li { (deviation(frame, &specification.definition, file, found)) }
+                    @for entry in report.deviations.iter().take(LISTED_MAX) {
+                        li { (deviation(frame, &specification.definition, file, entry)) }
                     }
                     @if report.deviations.len() > LISTED_MAX {
                         li { "…" (and_more(frame, report.deviations.len() - LISTED_MAX)) }
@@ -141,9 +144,9 @@ fn report(frame: &Frame, source: &CombinedTable, file: &IncludedFile) -> Html {
                 }
             }
             dl {
-                (mapping(frame, &specification.definition, file))
+                (column_differences(frame, &specification.definition, file))
                 @if let Some(summary) = &report.coordinates {
-                    (frame.fact(msg::MAP, located(frame, summary)))
+                    (frame.fact(msg::MAP, placement_summary(frame, summary)))
                 }
             }
             details.rests {
@@ -161,14 +164,14 @@ fn deviation(
     deviation: &Deviation,
 ) -> Html {
     html! {
-        strong { (cut(column_title(definition, &deviation.column))) } ", " (rows(frame, deviation.cells)) ": "
+        strong { (truncate(column_title(definition, &deviation.column))) } ", " (rows(frame, deviation.cells)) ": "
         (reading::message(frame, &deviation.message))
         @if !deviation.examples.is_empty() {
             div.quiet.rests {
                 (frame.text(msg::EXAMPLES))
                 @for (number, example) in deviation.examples.iter().take(EXAMPLES_MAX).enumerate() {
                     @if number > 0 { ", " } @else { " " }
-                    @if example.text.is_empty() { (frame.text(EMPTY)) } @else { q { (cut(&example.text)) } }
+                    @if example.text.is_empty() { (frame.text(EMPTY)) } @else { q { (truncate(&example.text)) } }
                     " (" a href=(source_link(frame, file, example.row)) rel="nofollow" { (frame.text(general::ROW)) " " (example.row) } ")"
                 }
             }
@@ -177,7 +180,7 @@ fn deviation(
 }
 
 /// Lists the columns that are missing, renamed or left out.
-fn mapping(frame: &Frame, definition: &Definition, file: &IncludedFile) -> Html {
+fn column_differences(frame: &Frame, definition: &Definition, file: &IncludedFile) -> Html {
     let mapping = &file.report.mapping;
     let required = &file.report.missing_required;
     let title = |name: &String| column_title(definition, name).to_owned();
@@ -205,7 +208,7 @@ fn mapping(frame: &Frame, definition: &Definition, file: &IncludedFile) -> Html 
 }
 
 /// States how many rows are on the map, and why the others are not.
-fn located(frame: &Frame, summary: &Summary) -> String {
+fn placement_summary(frame: &Frame, summary: &Summary) -> String {
     let mut text = format!("{} {}", rows(frame, summary.placed), frame.text(msg::PLACED));
     if !summary.system.is_empty() {
         text = format!("{text} ({})", summary.system);

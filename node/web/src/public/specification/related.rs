@@ -13,7 +13,7 @@ use maud::{Html, html};
 use super::Tab;
 use crate::components::layout::Frame;
 use crate::i18n::specification as msg;
-use crate::public::table::cut;
+use crate::public::table::truncate;
 
 /// The most specifications that are linked to, of those joined and of those that are similar.
 const LINKED_MAX: usize = 3;
@@ -30,10 +30,10 @@ pub(crate) fn same_data(
     table: Option<&TableSchema>,
 ) -> Html {
     // A dataset's page works while the search index, which knows the participants, is rebuilt.
-    links(frame, index, view, table).unwrap_or_default()
+    specification_links(frame, index, view, table).unwrap_or_default()
 }
 
-fn links(
+fn specification_links(
     frame: &Frame,
     index: &Index,
     view: &DatasetView,
@@ -45,20 +45,21 @@ fn links(
     if joined.is_empty()
         && let Some(table) = table
     {
-        return similar(frame, index, table);
+        return similar_specifications(frame, index, table);
     }
 
     let mut links = Vec::new();
     for specification in joined.iter().take(LINKED_MAX) {
         let participants = index.participants(specification)?;
-        let mut others: BTreeSet<&str> =
+        let mut other_publishers: BTreeSet<&str> =
             participants.iter().map(|participant| participant.publisher.as_str()).collect();
-        for own in participants.iter().filter(|participant| {
-            (participant.named.agency, participant.named.dataset) == (agency, dataset)
-        }) {
-            others.remove(own.publisher.as_str());
+        for participant in &participants {
+            if participant.named.agency == agency && participant.named.dataset == dataset {
+                other_publishers.remove(participant.publisher.as_str());
+            }
         }
-        links.push(joined_link(frame, specification, others.len() as u64, joined.len() > 1));
+        let names_author = joined.len() > 1;
+        links.push(joined_link(frame, specification, other_publishers.len() as u64, names_author));
     }
     Ok(html! { @for link in &links { (link) } })
 }
@@ -66,21 +67,21 @@ fn links(
 fn joined_link(
     frame: &Frame,
     specification: &Specification,
-    others: u64,
+    other_publishers: u64,
     names_author: bool,
 ) -> Html {
     html! {
         p.same-data {
             a href=(frame.path(&Tab::Rows.path(specification))) {
-                @if others > 0 {
-                    (frame.text(msg::SAME_DATA_FROM)) " " (frame.counted(others, [msg::ONE_OTHER, msg::OTHERS]))
+                @if other_publishers > 0 {
+                    (frame.text(msg::SAME_DATA_FROM)) " " (frame.counted(other_publishers, [msg::ONE_OTHER, msg::OTHERS]))
                 } @else {
                     (frame.text(msg::PART_OF))
                 }
-                ": " (cut(&specification.title))
+                ": " (truncate(&specification.title))
             }
-            @if names_author { " (" (cut(&specification.agency_name)) ")" }
-            @if others > 0 {
+            @if names_author { " (" (truncate(&specification.agency_name)) ")" }
+            @if other_publishers > 0 {
                 " · " a href=(frame.path(&Tab::Comparison.path(specification))) { (frame.text(msg::COMPARE)) }
             }
         }
@@ -88,7 +89,11 @@ fn joined_link(
 }
 
 /// Links to the specifications whose columns resemble those of the table.
-fn similar(frame: &Frame, index: &Index, table: &TableSchema) -> Result<Html, IndexError> {
+fn similar_specifications(
+    frame: &Frame,
+    index: &Index,
+    table: &TableSchema,
+) -> Result<Html, IndexError> {
     let compared = index.specifications()?.into_iter().take(COMPARED_MAX);
     let likely = compared.filter(|specification| {
         specification.definition.mapping(table).is_likely(&specification.definition)
@@ -100,8 +105,8 @@ fn similar(frame: &Frame, index: &Index, table: &TableSchema) -> Result<Html, In
                 (frame.text(msg::SIMILAR)) " "
                 @for (number, specification) in likely.iter().enumerate() {
                     @if number > 0 { ", " }
-                    a href=(frame.path(&Tab::Rows.path(specification))) { (cut(&specification.title)) }
-                    " (" (cut(&specification.agency_name)) ")"
+                    a href=(frame.path(&Tab::Rows.path(specification))) { (truncate(&specification.title)) }
+                    " (" (truncate(&specification.agency_name)) ")"
                 }
                 ". " (frame.text(msg::NOT_JOINED))
             }

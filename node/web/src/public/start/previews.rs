@@ -44,7 +44,7 @@ use crate::i18n::{general, start as msg};
 use crate::public::agency::in_words;
 use crate::public::dataset::decimals::Decimals;
 use crate::public::dataset::files::{column_title, rows};
-use crate::public::table::cut;
+use crate::public::table::truncate;
 
 /// The number of previews: two rows of two on a desktop.
 const PREVIEWS_MAX: usize = 4;
@@ -96,22 +96,33 @@ impl Previews {
             let filters = filters.with_table(true);
             index.search(&SearchRequest { filters, sort, limit, ..SearchRequest::default() })
         };
-        let mut all = search(Filters::default())?;
-        let own_filter = Filters::default().with(Term::Agency, [index.own().to_string()]);
-        let own = if has_own { search(own_filter)?.datasets } else { Vec::new() };
+        let mut others = search(Filters::default())?;
+        let own_agency = Filters::default().with(Term::Agency, [index.own().to_string()]);
+        let own = if has_own { search(own_agency)?.datasets } else { Vec::new() };
         // The site's own datasets have their own section, but those that it lists for others stay
         // here.
-        all.datasets.retain(|dataset| {
+        others.datasets.retain(|dataset| {
             dataset.agency != index.own() || frame.is_listed(&dataset.agency, &dataset.id)
         });
 
         let maker = CardMaker { frame, index, tables, today };
-        let reserved = own.len().min(PREVIEWS_MAX / 2);
-        let cards = maker.cards(&all.datasets, PREVIEWS_MAX - reserved, true)?;
-        let own = maker.cards(&own, PREVIEWS_MAX - cards.len(), false)?;
+        let reserved_for_own = own.len().min(PREVIEWS_MAX / 2);
+        let cards = maker.cards(
+            &others.datasets,
+            PREVIEWS_MAX - reserved_for_own,
+            JoinedDatasets::ShareCard,
+        )?;
+        let own = maker.cards(&own, PREVIEWS_MAX - cards.len(), JoinedDatasets::KeepOwnCards)?;
         let cards = cards.into_iter().map(|(_, card)| card).collect();
-        Ok(Self { total: all.total, own, cards })
+        Ok(Self { total: others.total, own, cards })
     }
+}
+
+/// How the datasets that have joined a combined table are shown.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum JoinedDatasets {
+    ShareCard,
+    KeepOwnCards,
 }
 
 struct CardMaker<'a> {
@@ -122,43 +133,55 @@ struct CardMaker<'a> {
 }
 
 impl CardMaker<'_> {
-    /// Renders up to `count` of the newest tables, from as many agencies as possible. Those with a
-    /// chart or a map come first. If `combines`, the datasets of one combined table share a card.
-    fn cards(
+    /// Returns the newest table of each dataset, the newest first.
+    fn newest_tables<'d>(
         &self,
-        datasets: &[DatasetSummary],
-        count: usize,
-        combines: bool,
-    ) -> Result<Vec<(EntityId, Html)>, IndexError> {
-        let Self { frame, index, tables, today } = *self;
+        datasets: &'d [DatasetSummary],
+    ) -> Result<Vec<Candidate<'d>>, IndexError> {
+        let index = self.index;
         let mut candidates = Vec::new();
         for dataset in datasets.iter().filter(|dataset| is_served(index, &dataset.agency)) {
             let files = index.public_files(&dataset.agency, &dataset.id)?;
-            let groups = index
-                .groups_among(DatasetKey { agency: dataset.agency, dataset: dataset.id }, &files)?;
-            let newest = files.iter().filter(|file| file.has_table()).filter_map(|file| {
+            let key = DatasetKey { agency: dataset.agency, dataset: dataset.id };
+            let groups = index.groups_among(key, &files)?;
+            let tables = files.iter().filter(|file| file.has_table()).filter_map(|file| {
                 let name = file.name.clone();
                 let edition = file.newest()?.clone();
                 Some(Candidate { dataset, is_part: groups.is_one_of_several(&name), name, edition })
             });
-            candidates.extend(newest.max_by_key(|candidate| candidate.edition.issued_at));
+            candidates.extend(tables.max_by_key(|candidate| candidate.edition.issued_at));
         }
         candidates.sort_by_key(|candidate| Reverse(candidate.edition.issued_at));
+        Ok(candidates)
+    }
+
+    /// Renders up to `count` of the newest tables, from as many agencies as possible. Those with a
+    /// chart or a map come first.
+    fn cards(
+        &self,
+        datasets: &[DatasetSummary],
+        count: usize,
+        joined_datasets: JoinedDatasets,
+    ) -> Result<Vec<(EntityId, Html)>, IndexError> {
+        let Self { frame, index, tables, today } = *self;
+        let mut candidates = self.newest_tables(datasets)?;
 
         let mut cards = Vec::new();
-        let mut agencies = Vec::new();
+        let mut agencies_shown = Vec::new();
         let mut without_figure = Vec::new();
-        let mut combined = BTreeSet::new();
+        let mut specifications_shown = BTreeSet::new();
         while cards.len() < count && !candidates.is_empty() {
-            let other = candidates
+            let from_new_agency = candidates
                 .iter()
-                .position(|candidate| !agencies.contains(&candidate.dataset.agency));
-            let candidate = candidates.remove(other.unwrap_or_default());
+                .position(|candidate| !agencies_shown.contains(&candidate.dataset.agency));
+            let candidate = candidates.remove(from_new_agency.unwrap_or_default());
             let agency = candidate.dataset.agency;
             let id = candidate.dataset.id;
 
-            if combines && let Some(joined) = index.specifications_of(&agency, &id)?.first() {
-                if !combined.insert(joined.id) {
+            if joined_datasets == JoinedDatasets::ShareCard
+                && let Some(joined) = index.specifications_of(&agency, &id)?.first()
+            {
+                if !specifications_shown.insert(joined.id) {
                     continue;
                 }
                 if let Some(card) = combined_card(frame, tables, joined) {
@@ -169,7 +192,7 @@ impl CardMaker<'_> {
 
             let (figure, rows) = candidate.preview(frame, index, tables)?;
             if figure.is_some() || rows.is_some() {
-                agencies.push(agency);
+                agencies_shown.push(agency);
             }
             match figure {
                 Some(figure) => {
@@ -204,13 +227,14 @@ fn folded_notes(frame: &Frame, warnings: &BTreeSet<String>) -> Html {
     }
 }
 
-fn fits(figure: &Html) -> bool {
+fn is_small_enough(figure: &Html) -> bool {
     (1..=CHART_BYTES_MAX).contains(&figure.source().len())
 }
 
 /// Returns the card of a combined table, if it is ready, whole and small, and has a figure.
 fn combined_card(frame: &Frame, tables: &Tables, specification: &Specification) -> Option<Html> {
-    let source = tables.combined_local(&specification.id.to_string()).ok()?.1?;
+    let (_, source_if_ready) = tables.combined_local(&specification.id.to_string()).ok()?;
+    let source = source_if_ready?;
     if source.is_partial() || source.table.rows() as u64 > TABLE_ROWS_MAX {
         return None;
     }
@@ -230,7 +254,7 @@ fn combined_card(frame: &Frame, tables: &Tables, specification: &Specification) 
             .ok()?;
 
     let page = frame.path(sheet.path());
-    let title = cut(&specification.title);
+    let title = truncate(&specification.title);
     let warnings = [listing.all_warnings(), picture.warnings.clone()].concat();
     let notes: BTreeSet<_> = warnings
         .iter()
@@ -245,7 +269,7 @@ fn combined_card(frame: &Frame, tables: &Tables, specification: &Specification) 
         (folded_notes(frame, &notes))
         p.onward { a href=(page) { (frame.text(msg::WHOLE_TABLE)) span.hidden { ": " (title) } " (" (rows(frame, listing.total as u64)) ")" } }
     };
-    Some(card).filter(fits)
+    Some(card).filter(is_small_enough)
 }
 
 /// The newest edition of a dataset's most recently shared file with a table.
@@ -285,22 +309,28 @@ impl Candidate<'_> {
             return Ok((None, first_rows(frame, outline, schema)));
         }
 
-        let chart = signed.as_ref().and_then(|signed| chart(frame, signed));
-        let map = || {
-            let shared = tables.edition(&DatasetName::Id(dataset.id), Some(name), None).ok()?;
-            let table = tables
-                .open_local(&shared, 0)
-                .ok()?
-                .filter(|opened| opened.rows() as u64 <= TABLE_ROWS_MAX && opened.is_small())?;
-            let data =
-                MapData::read(&table, &Request::from(Query::default()), &MapState::default())
-                    .ok()??;
-            if !data.has_view() || data.needs_streets() {
-                return None;
-            }
-            Some(map::figure(frame, &data, None)).filter(fits)
+        let chart = signed.as_ref().and_then(|signed| signed_chart(frame, signed));
+        let figure = chart.or_else(|| self.local_map(frame, tables));
+        Ok((figure, first_rows(frame, outline, schema)))
+    }
+
+    /// Draws the map of the first table, if that is on this node and small.
+    fn local_map(&self, frame: &Frame, tables: &Tables) -> Option<Html> {
+        let dataset = DatasetName::Id(self.dataset.id);
+        let edition = tables.edition(&dataset, Some(&self.name), None).ok()?;
+        let Ok(Some(table)) = tables.open_local(&edition, 0) else { return None };
+        if table.rows() as u64 > TABLE_ROWS_MAX || !table.is_small() {
+            return None;
+        }
+
+        let all_rows = Request::from(Query::default());
+        let Ok(Some(data)) = MapData::read(&table, &all_rows, &MapState::default()) else {
+            return None;
         };
-        Ok((chart.or_else(map), first_rows(frame, outline, schema)))
+        if !data.has_view() || data.needs_streets() {
+            return None;
+        }
+        Some(map::figure(frame, &data, None)).filter(is_small_enough)
     }
 
     fn card(&self, frame: &Frame, preview: Option<&Html>, today: Day) -> Html {
@@ -310,23 +340,23 @@ impl Candidate<'_> {
             frame.language.choose_text(&dataset.description).filter(|(text, _)| *text != title);
         let page = format!("/dataset/{}", dataset.id);
         let day = Day::of(edition.issued_at);
-        let file = (!is_part).then_some(("_file", name.as_str()));
-        let table = url::with_query(&format!("{page}/table"), file);
+        let file_parameter = (!is_part).then_some(("_file", name.as_str()));
+        let table_url = url::with_query(&format!("{page}/table"), file_parameter);
 
         html! {
-            h3 { a href=(frame.path(&page)) lang=[lang] { (cut(title)) } }
+            h3 { a href=(frame.path(&page)) lang=[lang] { (truncate(title)) } }
             p.by {
                 @if let Some(publisher) = dataset.publisher.first() {
-                    (cut(publisher)) ", " (frame.via(&dataset.agency, &dataset.id)) " "
+                    (truncate(publisher)) ", " (frame.via(&dataset.agency, &dataset.id)) " "
                 }
-                (cut(&dataset.agency_name)) " · "
+                (truncate(&dataset.agency_name)) " · "
                 time datetime=(day) { (in_words(frame.language, day, today)) }
             }
             @if let Some((text, lang)) = description { p.about lang=[lang] { (shorten(text, DESCRIPTION_CHARS_MAX)) } }
             @if let Some(preview) = preview { (preview) }
             p.onward {
-                a href=(url::in_language(&table, frame.language.tag())) {
-                    (frame.text(msg::WHOLE_TABLE)) span.hidden { ": " (cut(title)) }
+                a href=(url::in_language(&table_url, frame.language.tag())) {
+                    (frame.text(msg::WHOLE_TABLE)) span.hidden { ": " (truncate(title)) }
                     @if !is_part && let Some(outline) = edition.tables.first() { " (" (rows(frame, outline.rows)) ")" }
                 }
             }
@@ -335,12 +365,12 @@ impl Candidate<'_> {
 }
 
 /// Draws the signed chart, if the publisher or the file vouches for the schema and it is small.
-fn chart(frame: &Frame, signed: &EditionSchema) -> Option<Html> {
+fn signed_chart(frame: &Frame, signed: &EditionSchema) -> Option<Html> {
     let is_vouched = matches!(signed.tables.first()?.status, Status::Confirmed | Status::Declared);
     let chart = signed.chart.as_ref().filter(|chart| {
         is_vouched && chart.labels.len().saturating_mul(chart.series.len()) <= CHART_POINTS_MAX
     })?;
-    Some(visualisation::figure(frame, chart)).filter(fits)
+    Some(visualisation::figure(frame, chart)).filter(is_small_enough)
 }
 
 fn is_unwrapped(column: &ColumnOutline) -> bool {
@@ -349,7 +379,7 @@ fn is_unwrapped(column: &ColumnOutline) -> bool {
 
 /// Chooses columns whose first values fit whole. A name, a date and a number are preferred, and
 /// identifiers, coordinates and dates of editing come last.
-fn columns(outline: &TableOutline) -> Vec<(usize, &ColumnOutline)> {
+fn preview_columns(outline: &TableOutline) -> Vec<(usize, &ColumnOutline)> {
     let fits = |(place, column): &(usize, &ColumnOutline)| {
         let values = outline.first_rows.iter().take(ROWS_MAX).filter_map(|row| row.get(*place));
         let longest = values.map(|value| value.chars().count()).max().unwrap_or_default();
@@ -357,24 +387,26 @@ fn columns(outline: &TableOutline) -> Vec<(usize, &ColumnOutline)> {
         column.kind != "geometry" && (1..=limit).contains(&longest)
     };
     let mut columns: Vec<_> = outline.columns.iter().enumerate().filter(fits).collect();
-    let rank = |column: &ColumnOutline| (is_technical(&column.name), !is_name(&column.name));
-    columns.sort_by_key(|(_, column)| rank(column));
+    // False sorts first, so names lead and technical columns come last.
+    columns.sort_by_key(|(_, column)| (is_technical(&column.name), !is_name(&column.name)));
 
+    // The best column of each of these kinds is preferred to all others.
     let preferred = ["text", "date", "number"].map(|kind| {
         columns
             .iter()
             .find(|(_, column)| column.kind == kind && !is_technical(&column.name))
-            .map(|(at, _)| *at)
+            .map(|(place, _)| *place)
     });
     columns.sort_by_key(|(place, _)| !preferred.contains(&Some(*place)));
     columns.truncate(COLUMNS_MAX);
+    // The chosen columns return to the order of the table.
     columns.sort_by_key(|(place, _)| *place);
     columns
 }
 
 /// Shows a few of the first rows and columns, with a caption that marks them as an excerpt.
 fn first_rows(frame: &Frame, outline: &TableOutline, schema: Option<&TableSchema>) -> Option<Html> {
-    let columns = columns(outline);
+    let columns = preview_columns(outline);
     if columns.is_empty() {
         return None;
     }
@@ -392,13 +424,15 @@ fn first_rows(frame: &Frame, outline: &TableOutline, schema: Option<&TableSchema
             thead { tr { @for (_, column) in &columns {
                 th.number[column.kind == "number"] scope="col" {
                     (column_title(schema, column))
-                    @if !column.unit.is_empty() { " (" (cut(&column.unit)) ")" }
+                    @if !column.unit.is_empty() { " (" (truncate(&column.unit)) ")" }
                 }
             } } }
             tbody { @for row in outline.first_rows.iter().take(ROWS_MAX) { tr {
                 @for (place, column) in &columns {
                     td.number[column.kind == "number"].unwrapped[is_unwrapped(column)] {
-                        (decimals.show(&column.name, row.get(*place).map_or("", String::as_str), false))
+                        @let value = row.get(*place).map_or("", String::as_str);
+                        @let is_odd = false;
+                        (decimals.show(&column.name, value, is_odd))
                     }
                 }
             } } }
@@ -439,7 +473,7 @@ mod tests {
             ("date", "2026-06-01"),
         ]);
 
-        let chosen = columns(&outline);
+        let chosen = preview_columns(&outline);
 
         let shown: Vec<_> =
             chosen.iter().map(|(index, _)| &outline.first_rows[0][*index]).collect();

@@ -6,7 +6,7 @@ use dela_http::url;
 use dela_protocol::api::{Breakdown, HighValueReport, InsightReport, ValueCount};
 use maud::{Html, html};
 
-use super::{Files, percent};
+use super::{DownloadLinks, percent};
 use crate::components::chart;
 use crate::components::headings::Heading::{Number, Plain, Share};
 use crate::components::headings::headings;
@@ -19,7 +19,7 @@ const VALUES_SHOWN: usize = 8;
 const VALUES_FOLDED: usize = 22;
 
 /// Shows how many datasets have each value, with links to them.
-pub(crate) fn values<'a>(
+pub(crate) fn value_table<'a>(
     frame: &Frame,
     name: Words,
     values: impl IntoIterator<Item = &'a ValueCount>,
@@ -59,18 +59,18 @@ fn breakdown(
     datasets: u64,
     address: impl Fn(&str) -> Option<String>,
 ) -> Html {
-    let (shown, rest) = breakdown.values.split_at(breakdown.values.len().min(VALUES_SHOWN));
-    let folded = rest.get(..rest.len().min(VALUES_FOLDED)).unwrap_or_default();
+    let (shown, not_shown) = breakdown.values.split_at(breakdown.values.len().min(VALUES_SHOWN));
+    let folded = not_shown.get(..not_shown.len().min(VALUES_FOLDED)).unwrap_or_default();
     let listed = u64::try_from(shown.len() + folded.len()).unwrap_or(u64::MAX);
     html! {
         @if shown.is_empty() {
             p { (frame.text(msg::NONE_STATED)) }
         } @else {
-            (values(frame, name, shown, datasets, &address))
+            (value_table(frame, name, shown, datasets, &address))
             @if !folded.is_empty() {
                 details {
                     summary { (folded.len()) " " (frame.text(msg::MORE)) }
-                    (values(frame, name, folded, datasets, &address))
+                    (value_table(frame, name, folded, datasets, &address))
                     @if listed < breakdown.distinct { p.quiet { (frame.text(msg::REST_AS_CSV)) } }
                 }
             }
@@ -79,13 +79,18 @@ fn breakdown(
 }
 
 /// Returns the URL of the search for datasets with a facet value.
-pub(crate) fn found(frame: &Frame, agency: Option<&str>, facet: &str, value: &str) -> String {
+pub(crate) fn facet_search_url(
+    frame: &Frame,
+    agency: Option<&str>,
+    facet: &str,
+    value: &str,
+) -> String {
     let pairs = [("lang", frame.language.tag()), (facet, value)].into_iter();
     url::with_query("/search", pairs.chain(agency.map(|id| ("agency", id))))
 }
 
 /// Shows the sections for licences, formats and themes.
-pub(super) fn facets(frame: &Frame, report: &InsightReport, files: &Files<'_>) -> Html {
+pub(super) fn facets(frame: &Frame, report: &InsightReport, files: &DownloadLinks<'_>) -> Html {
     let no_licence = Some((msg::NO_LICENCE, report.without_licence));
     let no_format = Some((msg::NO_FORMAT, report.without_format));
     let facets = [
@@ -95,7 +100,7 @@ pub(super) fn facets(frame: &Frame, report: &InsightReport, files: &Files<'_>) -
     ];
     html! {
         @for (facet, title, name, counts, unstated) in facets {
-            @let address = |key: &str| Some(found(frame, files.agency, facet, key));
+            @let address = |key: &str| Some(facet_search_url(frame, files.agency, facet, key));
             section {
                 h2 { (frame.text(title)) }
                 (breakdown(frame, name, counts, report.datasets, address))
@@ -108,14 +113,18 @@ pub(super) fn facets(frame: &Frame, report: &InsightReport, files: &Files<'_>) -
     }
 }
 
-pub(super) fn high_value(frame: &Frame, report: &HighValueReport, files: &Files<'_>) -> Html {
-    let parts = [
+pub(super) fn high_value(
+    frame: &Frame,
+    report: &HighValueReport,
+    files: &DownloadLinks<'_>,
+) -> Html {
+    let requirements = [
         (msg::WITH_CATEGORY, report.with_category),
         (msg::WITH_DISTRIBUTION, report.with_distribution),
         (msg::WITH_OPEN_LICENCE, report.with_open_licence),
         (msg::WITH_DOWNLOAD, report.with_download),
     ];
-    let parts = parts.map(|(name, datasets)| ValueCount {
+    let requirements = requirements.map(|(name, datasets)| ValueCount {
         value: String::new(),
         label: frame.text(name).to_owned(),
         datasets,
@@ -137,9 +146,9 @@ pub(super) fn high_value(frame: &Frame, report: &HighValueReport, files: &Files<
             @if report.datasets == 0 {
                 p { (frame.text(msg::NO_HIGH_VALUE)) }
             } @else {
-                (values(frame, msg::REQUIREMENT, &parts, report.datasets, |_| None))
+                (value_table(frame, msg::REQUIREMENT, &requirements, report.datasets, |_| None))
                 @if !categories.is_empty() {
-                    (values(frame, msg::CATEGORY, &categories, report.datasets, |_| None))
+                    (value_table(frame, msg::CATEGORY, &categories, report.datasets, |_| None))
                 }
                 p { (files.csv("high-value.csv")) }
             }

@@ -28,18 +28,18 @@ pub(super) fn over_time(frame: &Frame, report: &InsightReport, today: Day) -> Ht
     if trend.rows.len() < 2 {
         return html! { p { (frame.text(msg::BEGINS)) " " (first.begin.long(frame.language)) "." } };
     }
-    let line = |id, title: Words, value: fn(&Row) -> Option<f64>| {
-        let series = vec![one(general::DATASETS.text(frame.language), &trend, value)];
-        over(frame, &trend, &marks, id, title, series).lines()
+    let line_chart = |id, title: Words, value: fn(&Row) -> Option<f64>| {
+        let series = vec![series_of(general::DATASETS.text(frame.language), &trend, value)];
+        time_chart(frame, &trend, &marks, id, title, series).lines()
     };
     html! {
         div.charts {
-            (line("datasets", msg::CHART_DATASETS, |row| Some(drawn(row.state.datasets))))
-            (churn(frame, &trend, &marks))
-            (open(frame, &trend, &marks))
-            (line("readable", msg::CHART_READABLE, |row| row.state.machine_readable.map(drawn)))
-            (line("high-value", general::HIGH_VALUE_DATASETS, |row| Some(drawn(row.state.high_value))))
-            (line("points", msg::CHART_POINTS, |row| Some(row.state.points)))
+            (line_chart("datasets", msg::CHART_DATASETS, |row| Some(drawn(row.state.datasets))))
+            (churn_chart(frame, &trend, &marks))
+            (open_licence_chart(frame, &trend, &marks))
+            (line_chart("readable", msg::CHART_READABLE, |row| row.state.machine_readable.map(drawn)))
+            (line_chart("high-value", general::HIGH_VALUE_DATASETS, |row| Some(drawn(row.state.high_value))))
+            (line_chart("points", msg::CHART_POINTS, |row| Some(row.state.points)))
         }
         p.quiet { (frame.text(msg::CHURN_NOTE)) }
         (trend_table(frame, &trend))
@@ -53,25 +53,30 @@ pub(crate) fn records_over_time(frame: &Frame, report: &InsightReport, today: Da
     if trend.rows.len() < 2 {
         return over_time(frame, report, today);
     }
-    let records =
-        one(general::RECORDS.text(frame.language), &trend, |row| row.state.records.map(drawn));
+    let records = series_of(general::RECORDS.text(frame.language), &trend, |row| {
+        row.state.records.map(drawn)
+    });
     html! {
         div.charts {
-            (over(frame, &trend, &marks, "records", msg::CHART_RECORDS, vec![records]).lines())
-            (churn(frame, &trend, &marks))
+            (time_chart(frame, &trend, &marks, "records", msg::CHART_RECORDS, vec![records]).lines())
+            (churn_chart(frame, &trend, &marks))
         }
         p.quiet { (frame.text(msg::CHURN_NOTE)) }
         (trend_table(frame, &trend))
     }
 }
 
-fn one(label: &'static str, trend: &Trend, value: impl Fn(&Row) -> Option<f64>) -> Series<'static> {
+fn series_of(
+    label: &'static str,
+    trend: &Trend,
+    value: impl Fn(&Row) -> Option<f64>,
+) -> Series<'static> {
     Series { label, values: trend.values(value) }
 }
 
 /// Builds a time series chart. Its text alternative gives the first and last values of the first
 /// series.
-fn over<'a>(
+fn time_chart<'a>(
     frame: &Frame,
     trend: &Trend,
     marks: &[Mark],
@@ -81,10 +86,11 @@ fn over<'a>(
 ) -> Chart<'a> {
     let language = frame.language;
     let values = series.first().map_or(&[][..], |series| &series.values);
-    let known = trend.rows.iter().zip(values).filter_map(|(row, value)| Some((row, (*value)?)));
-    let known: Vec<(&Row, f64)> = known.collect();
+    let counted_rows =
+        trend.rows.iter().zip(values).filter_map(|(row, value)| Some((row, (*value)?)));
+    let counted_rows: Vec<(&Row, f64)> = counted_rows.collect();
 
-    let description = match (known.first(), known.last()) {
+    let description = match (counted_rows.first(), counted_rows.last()) {
         (Some((first, from)), Some((last, to))) => chart::from_to(
             (&first.begin.long(language), decimal(language, *from)),
             (&last.begin.long(language), decimal(language, *to)),
@@ -97,7 +103,7 @@ fn over<'a>(
 /// Reads one count from a row, or `None` if it was not counted.
 type Count = fn(&Row) -> Option<u64>;
 
-fn churn(frame: &Frame, trend: &Trend, marks: &[Mark]) -> Html {
+fn churn_chart(frame: &Frame, trend: &Trend, marks: &[Mark]) -> Html {
     let kinds: [(Words, Count); 3] = [
         (msg::CREATED, |row| row.created),
         (msg::CHANGED, |row| row.changed),
@@ -123,13 +129,14 @@ fn churn(frame: &Frame, trend: &Trend, marks: &[Mark]) -> Html {
     chart.columns()
 }
 
-fn open(frame: &Frame, trend: &Trend, marks: &[Mark]) -> Html {
+fn open_licence_chart(frame: &Frame, trend: &Trend, marks: &[Mark]) -> Html {
     let without = Series {
         label: frame.text(msg::WITHOUT_LICENCE),
         values: trend.values(|row| row.state.without_licence.map(drawn)),
     };
-    let open = one(frame.text(msg::OPEN_LICENCE), trend, |row| Some(drawn(row.state.open_licence)));
-    over(frame, trend, marks, "open", msg::CHART_OPEN, vec![open, without]).lines()
+    let open =
+        series_of(frame.text(msg::OPEN_LICENCE), trend, |row| Some(drawn(row.state.open_licence)));
+    time_chart(frame, trend, marks, "open", msg::CHART_OPEN, vec![open, without]).lines()
 }
 
 /// Shows the numbers of the charts.

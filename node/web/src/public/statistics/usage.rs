@@ -7,7 +7,7 @@ use dela_protocol::api::{CountReport, DatasetUses, MonthUses, Sought};
 use dela_protocol::counts::Uses;
 use maud::{Html, html};
 
-use super::{Files, View, heading, tabs};
+use super::{DownloadLinks, View, heading, tabs};
 use crate::components::chart;
 use crate::components::chart::{Chart, Series, drawn};
 use crate::components::headings::Heading::{Number, Plain};
@@ -53,15 +53,15 @@ pub(crate) fn month(language: Language, month: &str) -> String {
 /// Returns the usage page for all agencies, one agency or one dataset.
 pub(crate) fn uses(frame: &Frame, report: &CountReport, agency_name: Option<&str>) -> Html {
     let id = report.agency.map(|id| id.to_string());
-    let files = Files { frame, agency: id.as_deref() };
-    let is_of_one = report.dataset.is_some();
+    let files = DownloadLinks { frame, agency: id.as_deref() };
+    let is_of_one_dataset = report.dataset.is_some();
 
     let main = html! {
         div.wide {
             (heading(frame, msg::TITLE, id.as_deref().zip(agency_name)))
             p.lede { (frame.text(msg::LEDE)) }
             (tabs(frame, View::Uses, id.as_deref()))
-            @if is_of_one && let Some(dataset) = report.datasets.first() {
+            @if is_of_one_dataset && let Some(dataset) = report.datasets.first() {
                 h2 { (frame.dataset_link(dataset.dataset, &dataset.title)) }
             }
             @if report.uses.total() == 0 {
@@ -70,10 +70,10 @@ pub(crate) fn uses(frame: &Frame, report: &CountReport, agency_name: Option<&str
                 p.score { strong { (at_least(frame, report.uses)) } }
                 p { (counted_by(frame, report.counted_by)) }
                 div.halves {
-                    (by_month(frame, &report.months).columns())
-                    (months(frame, &report.months))
+                    (month_chart(frame, &report.months).columns())
+                    (month_table(frame, &report.months))
                 }
-                @if is_of_one { (by_agency(frame, report)) } @else {
+                @if is_of_one_dataset { (by_agency(frame, report)) } @else {
                     section {
                         h2 { (frame.text(msg::MOST_USED)) }
                         (most_used(frame, &report.datasets))
@@ -84,11 +84,11 @@ pub(crate) fn uses(frame: &Frame, report: &CountReport, agency_name: Option<&str
             p.quiet { (frame.text(msg::NOTE)) }
         }
     };
-    frame.around(frame.text(msg::TITLE), &html! {}, &main)
+    frame.in_layout(frame.text(msg::TITLE), &html! {}, &main)
 }
 
 /// Builds a column chart of uses by month. Months that nobody counted have no column.
-fn by_month<'a>(frame: &Frame, months: &[MonthUses]) -> Chart<'a> {
+fn month_chart<'a>(frame: &Frame, months: &[MonthUses]) -> Chart<'a> {
     let language = frame.language;
     let labels: Vec<String> = months.iter().map(|usage| month(language, &usage.month)).collect();
     let counted = months.iter().zip(&labels).filter(|(usage, _)| usage.counted_by > 0);
@@ -112,13 +112,13 @@ fn usage_headings(frame: &Frame, first: &[Words]) -> Html {
     headings(frame, first.iter().copied().map(Plain).chain(counts))
 }
 
-fn cells(frame: &Frame, uses: Uses) -> Html {
+fn usage_cells(frame: &Frame, uses: Uses) -> Html {
     html! {
         @for count in [uses.opened, uses.files, uses.tables] { td.number { (frame.language.number(count)) } }
     }
 }
 
-fn months(frame: &Frame, months: &[MonthUses]) -> Html {
+fn month_table(frame: &Frame, months: &[MonthUses]) -> Html {
     html! {
         div.scroll tabindex="0" role="region" aria-label=(frame.text(msg::CHART)) {
             table.dense {
@@ -127,7 +127,7 @@ fn months(frame: &Frame, months: &[MonthUses]) -> Html {
                     @for usage in months.iter().rev().filter(|usage| usage.counted_by > 0) {
                         tr {
                             th scope="row" { (month(frame.language, &usage.month)) }
-                            (cells(frame, usage.uses))
+                            (usage_cells(frame, usage.uses))
                         }
                     }
                 }
@@ -142,13 +142,13 @@ fn most_used(frame: &Frame, datasets: &[DatasetUses]) -> Html {
             table {
                 (usage_headings(frame, &[general::DATASET]))
                 tbody {
-                    @for one in datasets {
+                    @for entry in datasets {
                         tr {
                             th scope="row" {
-                                (frame.dataset_link(one.dataset, &one.title))
-                                div.quiet { (one.agency_name) }
+                                (frame.dataset_link(entry.dataset, &entry.title))
+                                div.quiet { (entry.agency_name) }
                             }
-                            (cells(frame, one.uses))
+                            (usage_cells(frame, entry.uses))
                         }
                     }
                 }
@@ -165,13 +165,13 @@ fn by_agency(frame: &Frame, report: &CountReport) -> Html {
                 table {
                     (usage_headings(frame, &[msg::WHO, msg::MONTH]))
                     tbody {
-                        @for one in report.counted.iter().take(AGENCY_COUNTS_SHOWN) {
+                        @for count in report.counted.iter().take(AGENCY_COUNTS_SHOWN) {
                             tr {
                                 th scope="row" {
-                                    a href=(frame.path(&format!("/agency/{}", one.agency))) { (one.agency_name) }
+                                    a href=(frame.path(&format!("/agency/{}", count.agency))) { (count.agency_name) }
                                 }
-                                td { (month(frame.language, &one.month)) }
-                                (cells(frame, one.uses))
+                                td { (month(frame.language, &count.month)) }
+                                (usage_cells(frame, count.uses))
                             }
                         }
                     }
@@ -191,7 +191,7 @@ fn request_url(frame: &Frame, words: &str) -> String {
 
 /// Returns the page of searches that found nothing.
 pub(crate) fn failed_searches(frame: &Frame, searches: &[Sought]) -> Html {
-    let files = Files { frame, agency: None };
+    let files = DownloadLinks { frame, agency: None };
 
     let main = html! {
         div.wide {
@@ -226,5 +226,5 @@ pub(crate) fn failed_searches(frame: &Frame, searches: &[Sought]) -> Html {
             }
         }
     };
-    frame.around(frame.text(msg::FAILED_SEARCHES_TITLE), &html! {}, &main)
+    frame.in_layout(frame.text(msg::FAILED_SEARCHES_TITLE), &html! {}, &main)
 }

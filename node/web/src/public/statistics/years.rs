@@ -3,7 +3,7 @@
 use dela_protocol::api::{InsightReport, YearCount};
 use maud::{Html, html};
 
-use super::Files;
+use super::DownloadLinks;
 use crate::components::chart;
 use crate::components::chart::{Chart, Series, drawn};
 use crate::components::headings::Heading::{Number, Plain};
@@ -16,22 +16,26 @@ use crate::i18n::{general, insight as msg};
 const YEARS_SHOWN: usize = 20;
 
 /// Shows in which years datasets were last changed.
-pub(super) fn years(frame: &Frame, report: &InsightReport, files: &Files<'_>) -> Html {
+pub(super) fn years(frame: &Frame, report: &InsightReport, files: &DownloadLinks<'_>) -> Html {
     let language = frame.language;
-    let shown = report.changed_in.get(report.changed_in.len().saturating_sub(YEARS_SHOWN)..);
-    let shown = shown.unwrap_or_default();
-    let unknown = undated(report);
+    let latest_years = report.changed_in.get(report.changed_in.len().saturating_sub(YEARS_SHOWN)..);
+    let latest_years = latest_years.unwrap_or_default();
+    let undated_datasets = undated(report);
 
-    let labels = shown.iter().map(|year| year.year.to_string());
+    let labels = latest_years.iter().map(|year| year.year.to_string());
     let labels: Vec<String> = labels.chain([frame.text(msg::YEAR_UNKNOWN).to_owned()]).collect();
-    let values = shown.iter().map(|year| Some(drawn(year.datasets)));
-    let values = values.chain([Some(drawn(unknown))]).collect();
-    let description = shown
+    let values = latest_years.iter().map(|year| Some(drawn(year.datasets)));
+    let values = values.chain([Some(drawn(undated_datasets))]).collect();
+    let description = latest_years
         .iter()
         .rev()
         .take(3)
         .map(|year| format!("{}: {}.", year.year, language.number(year.datasets)))
-        .chain([format!("{}: {}.", frame.text(msg::YEAR_UNKNOWN), language.number(unknown))]);
+        .chain([format!(
+            "{}: {}.",
+            frame.text(msg::YEAR_UNKNOWN),
+            language.number(undated_datasets)
+        )]);
 
     let chart = Chart {
         id: "years",
@@ -50,7 +54,7 @@ pub(super) fn years(frame: &Frame, report: &InsightReport, files: &Files<'_>) ->
                     (chart.columns())
                     div {
                         p.quiet { (frame.text(msg::YEARS_NOTE)) }
-                        (year_table(frame, shown, unknown))
+                        (year_table(frame, latest_years, undated_datasets))
                         p { (files.csv("years.csv")) }
                     }
                 }

@@ -36,7 +36,7 @@ fn chart_parameters(sheet: &TableView, chart: &Chart) -> Vec<(String, String)> {
 fn offer_link(frame: &Frame, sheet: &TableView, chart: &Chart) -> String {
     let added = chart_parameters(sheet, chart);
     let is_kept = |name: &str, _: &str| {
-        name != VIEW && !is_sort(name) && added.iter().all(|(own, _)| own != name)
+        name != VIEW && !is_sort(name) && added.iter().all(|(added_name, _)| added_name != name)
     };
     let added = added.iter().map(|(name, value)| (name.as_str(), value.as_str()));
     format!("{}#result", sheet.link(frame, is_kept, added))
@@ -44,25 +44,25 @@ fn offer_link(frame: &Frame, sheet: &TableView, chart: &Chart) -> String {
 
 impl Picture {
     /// Returns the URL of its first figure in another form, such as `embed` or `chart.png`. The
-    /// parameter `without` is left out.
+    /// parameter `omitted_parameter` is left out.
     pub(crate) fn link(
         &self,
         frame: &Frame,
         sheet: &TableView,
         form: &str,
-        without: &str,
+        omitted_parameter: &str,
     ) -> Option<String> {
         let view = self.figures.first()?.view();
-        let place = self.state.parameter();
-        let keeps_place = view == View::Map && without != map::PARAMETER;
-        let place = if keeps_place { place.as_deref() } else { None };
+        let map_view = self.state.parameter();
+        let keeps_map_view = view == View::Map && omitted_parameter != map::PARAMETER;
+        let map_view = if keeps_map_view { map_view.as_deref() } else { None };
         let added =
-            [(VIEW, view.word())].into_iter().chain(place.map(|value| (map::PARAMETER, value)));
+            [(VIEW, view.word())].into_iter().chain(map_view.map(|value| (map::PARAMETER, value)));
 
         Some(sheet.link_to(
             &format!("{}/{form}", sheet.quote_path()?),
             frame,
-            |name, _| name != VIEW && name != without,
+            |name, _| name != VIEW && name != omitted_parameter,
             added,
         ))
     }
@@ -78,12 +78,13 @@ impl Picture {
         let mut added = Vec::new();
         // A page shows its rows too, unless the reader has chosen a view.
         if form != "table" || sheet.chart.view().is_some() {
-            added.extend(
-                view.or(sheet.chart.view()).map(|it| (VIEW.to_owned(), it.word().to_owned())),
-            );
+            let cited_view = view.or(sheet.chart.view());
+            added.extend(cited_view.map(|view| (VIEW.to_owned(), view.word().to_owned())));
         }
         if view == Some(View::Map) {
-            added.extend(self.state.parameter().map(|place| (map::PARAMETER.to_owned(), place)));
+            added.extend(
+                self.state.parameter().map(|map_view| (map::PARAMETER.to_owned(), map_view)),
+            );
         } else if let Some(chart) = &self.chart
             && sheet.chart.wish() == Wish::default()
         {
@@ -125,9 +126,9 @@ impl Picture {
         let request = sheet.request().unwrap_or_default();
         let total = grouping::total_of(&request);
         let rows = sheet.link(frame, |name, _| grouping::leads_to_rows(sheet, name), total);
-        let mut links = Links::new(frame.language.tag(), sheet.path(), &sheet.question)
+        let mut links = Links::new(frame.language.tag(), sheet.path(), &sheet.table_request)
             .with_rows_at(rows)
-            .at(sheet.link(frame, |_, _| true, None));
+            .at(sheet.link_with(frame, None));
         links.has_streets = self.state.has_streets();
         links
     }
@@ -170,18 +171,19 @@ impl Picture {
 
     /// Shows the form that makes or changes the chart.
     pub(crate) fn form(&self, frame: &Frame, sheet: &TableView) -> Html {
-        let view = sheet
-            .chart
-            .pairs()
-            .filter(|pair| *pair == (VIEW, View::Map.word()) && !self.has_places);
-        let kept = sheet.hidden_fields(frame, sheet.non_empty_pairs().chain(view));
+        // A map of municipalities shows the chart's values, so it stays when the chart changes.
+        let keeps_map = !self.has_places;
+        let map_view =
+            sheet.chart.pairs().filter(|pair| keeps_map && *pair == (VIEW, View::Map.word()));
+        let hidden_fields = sheet.hidden_fields(frame, sheet.non_empty_pairs().chain(map_view));
+        let action = format!("{}#result", sheet.path());
         options::form(
             frame,
             &self.columns,
             self.chart.as_ref(),
             &sheet.chart,
-            &format!("{}#result", sheet.path()),
-            &kept,
+            &action,
+            &hidden_fields,
         )
     }
 

@@ -8,7 +8,7 @@ use dela_protocol::api::PublisherBasis;
 use dela_tables::basis::{DayRange, DaySet};
 use maud::{Html, html};
 
-use super::cut;
+use super::truncate;
 use crate::components::data_table::{Cell, Column, DataTable, Flow};
 use crate::components::layout::Frame;
 use crate::i18n::basis as msg;
@@ -19,8 +19,8 @@ use crate::public::dataset::reading;
 /// The most publishers in the table, which keeps a page below 100 kB.
 const SHOWN_MAX: usize = 25;
 
-fn days(own: &PublisherBasis) -> DaySet {
-    let ranges = own.days.iter().filter_map(|interval| {
+fn covered_days(basis: &PublisherBasis) -> DaySet {
+    let ranges = basis.days.iter().filter_map(|interval| {
         interval.split('/').filter_map(|day| DayRange::parse(day, false)).reduce(DayRange::hull)
     });
     ranges.collect()
@@ -29,12 +29,13 @@ fn days(own: &PublisherBasis) -> DaySet {
 fn summary(frame: &Frame, basis: &[PublisherBasis]) -> String {
     let total = PublisherBasis::total(basis);
     let publishers: BTreeSet<_> = basis.iter().filter_map(|part| part.publisher.as_ref()).collect();
-    let periods: BTreeSet<_> = basis.iter().map(days).collect();
+    let periods: BTreeSet<_> = basis.iter().map(covered_days).collect();
     let mut parts = vec![rows(frame, total.used)];
-    parts.extend(match publishers.len() {
-        0 | 1 => publishers.first().map(|name| cut(name)),
-        count => Some(format!("{count} {}", frame.text(msg::PUBLISHERS))),
-    });
+    if publishers.len() > 1 {
+        parts.push(format!("{} {}", publishers.len(), frame.text(msg::PUBLISHERS)));
+    } else if let Some(name) = publishers.first() {
+        parts.push(truncate(name));
+    }
     if periods.len() == 1
         && let Some(period) = periods.first()
         && !period.is_empty()
@@ -47,8 +48,9 @@ fn summary(frame: &Frame, basis: &[PublisherBasis]) -> String {
     format!("{}: {}", frame.text(msg::BASIS), parts.join(" · "))
 }
 
-fn cells(frame: &Frame, basis: &PublisherBasis) -> Vec<Cell> {
-    let names: Vec<_> = basis.table.iter().chain(&basis.publisher).map(|name| cut(name)).collect();
+fn publisher_cells(frame: &Frame, basis: &PublisherBasis) -> Vec<Cell> {
+    let names: Vec<_> =
+        basis.table.iter().chain(&basis.publisher).map(|name| truncate(name)).collect();
     let name =
         if names.is_empty() { frame.text(msg::THIS_TABLE).to_owned() } else { names.join(": ") };
     let mut cells = vec![Cell::new(name).heading()];
@@ -59,7 +61,7 @@ fn cells(frame: &Frame, basis: &PublisherBasis) -> Vec<Cell> {
     cells.push(Cell::new(if basis.days.is_empty() {
         "–".to_owned()
     } else {
-        days(basis).to_string()
+        covered_days(basis).to_string()
     }));
     cells
 }
@@ -71,8 +73,8 @@ pub(crate) fn show(frame: &Frame, basis: &[PublisherBasis], notes: &[Warning]) -
         return notes;
     }
 
-    let mut shown = Vec::from_iter(basis);
-    shown.sort_by_key(|part| Reverse(part.doubtful()));
+    let mut most_doubtful_first = Vec::from_iter(basis);
+    most_doubtful_first.sort_by_key(|part| Reverse(part.doubtful()));
     let columns = [
         (msg::SOURCE, Flow::Text),
         (msg::USED, Flow::Amount),
@@ -82,7 +84,11 @@ pub(crate) fn show(frame: &Frame, basis: &[PublisherBasis], notes: &[Warning]) -
         (msg::PERIOD, Flow::Text),
     ];
     let columns = columns.map(|(name, flow)| Column::new(frame.text(name), flow));
-    let rows = shown.into_iter().take(SHOWN_MAX).map(|part| cells(frame, part)).collect();
+    let rows = most_doubtful_first
+        .into_iter()
+        .take(SHOWN_MAX)
+        .map(|part| publisher_cells(frame, part))
+        .collect();
 
     html! {
         details.remarks #basis {

@@ -41,7 +41,7 @@ pub(super) fn form(frame: &Frame, sheet: &TableView, listing: &Listing) -> Html 
                     @for field in sheet.fields().take(OFFERED_MAX) {
                         @let is_chosen = chosen.iter().any(|other| other.key() == field.key());
                         label {
-                            input type="checkbox" name="_col" value=(value(field)) checked[is_chosen];
+                            input type="checkbox" name="_col" value=(column_parameter_value(field)) checked[is_chosen];
                             (sheet.title(field))
                         }
                     }
@@ -53,13 +53,13 @@ pub(super) fn form(frame: &Frame, sheet: &TableView, listing: &Listing) -> Html 
 }
 
 /// Returns the value that names a column. The separator keeps a key with commas whole.
-fn value(field: &Field) -> String {
+fn column_parameter_value(field: &Field) -> String {
     let key = field.key();
     if key.contains(',') { format!("{key}{BETWEEN}") } else { key.to_owned() }
 }
 
 /// States how many of the columns are shown, if some are not, and links to all of them.
-pub(super) fn shown(frame: &Frame, sheet: &TableView, listing: &Listing) -> Html {
+pub(super) fn shown_count_note(frame: &Frame, sheet: &TableView, listing: &Listing) -> Html {
     let shown = listing.fields.len();
     let all = sheet.fields().count();
     html! {
@@ -76,8 +76,12 @@ pub(super) fn shown(frame: &Frame, sheet: &TableView, listing: &Listing) -> Html
 }
 
 /// States how many columns fit each screen that has no room for all, and links to all of them.
-pub(super) fn fitted(frame: &Frame, sheet: &TableView, screens: &[Option<Screen>]) -> Html {
-    let link = sheet.link(frame, |_, _| true, [(WIDE, "on")]);
+pub(super) fn fitted_count_notes(
+    frame: &Frame,
+    sheet: &TableView,
+    screens: &[Option<Screen>],
+) -> Html {
+    let link = sheet.link_with(frame, [(WIDE, "on")]);
     let widths =
         [(Screen::Phone, "on-phone"), (Screen::Tablet, "on-tablet"), (Screen::Laptop, "on-laptop")];
     html! {

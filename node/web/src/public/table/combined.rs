@@ -15,7 +15,7 @@ use dela_tables::{Batch, Comparison, Field, Filter, QueryError, Warning, Warning
 use maud::{Html, html};
 
 use super::sheet::TableView;
-use super::{COLUMNS_SHOWN, cut};
+use super::{COLUMNS_SHOWN, truncate};
 use crate::components::layout::Frame;
 use crate::i18n::language::Localised as _;
 use crate::i18n::{general, specification as msg};
@@ -32,9 +32,8 @@ pub(super) fn hidden_columns(table: &OpenTable) -> Result<BTreeSet<String>, Quer
         let is_blank = |values: Vec<String>| {
             values.len() == field.distinct() && values.iter().all(|value| value.trim().is_empty())
         };
-        if columns::ALL.contains(&field.key())
-            || (field.distinct() <= 1 && is_blank(table.values(field.key(), 1)?))
-        {
+        let is_technical = columns::ALL.contains(&field.key());
+        if is_technical || (field.distinct() <= 1 && is_blank(table.values(field.key(), 1)?)) {
             hidden.insert(field.key().to_owned());
         }
     }
@@ -81,14 +80,14 @@ pub(super) fn condition(frame: &Frame, source: &CombinedTable, filter: &Filter) 
             let participant = participants
                 .find(|candidate| candidate.named.dataset.to_string() == filter.value)?;
             let (title, _) = frame.language.choose_text(&participant.title)?;
-            Some(format!("{} = {}", frame.text(general::DATASET), cut(title)))
+            Some(format!("{} = {}", frame.text(general::DATASET), truncate(title)))
         }
         _ => None,
     }
 }
 
 /// Adapts a table's warnings to its pages, which show missing rows and licences in places of their
-/// own. A list of rows marks its duplicates, but a figure does not.
+/// own.
 pub(crate) fn page_warnings(mut warnings: Vec<Warning>, is_figure: bool) -> Vec<Warning> {
     const SHOWN_ELSEWHERE: [WarningCode; 5] = [
         WarningCode::Partial,
@@ -98,7 +97,9 @@ pub(crate) fn page_warnings(mut warnings: Vec<Warning>, is_figure: bool) -> Vec<
         WarningCode::NoLicence,
     ];
     warnings.retain(|warning| {
-        !warning.is_any_of(&SHOWN_ELSEWHERE) && (is_figure || !warning.is(WarningCode::Duplicates))
+        // A list of rows marks its duplicates, but a figure does not.
+        let is_marked_in_rows = !is_figure && warning.is(WarningCode::Duplicates);
+        !warning.is_any_of(&SHOWN_ELSEWHERE) && !is_marked_in_rows
     });
     warnings
 }
@@ -107,7 +108,7 @@ pub(crate) fn page_warnings(mut warnings: Vec<Warning>, is_figure: bool) -> Vec<
 pub(super) fn add_origin(table: &OpenTable, selected: &mut Vec<String>) -> usize {
     let before = selected.len();
     for name in [columns::ROW, columns::DEVIATIONS, columns::DUPLICATE] {
-        if table.field(name).is_some() && selected.iter().all(|one| one != name) {
+        if table.field(name).is_some() && selected.iter().all(|column| column != name) {
             selected.push(name.to_owned());
         }
     }
@@ -120,9 +121,13 @@ pub(crate) fn source_link(frame: &Frame, file: &IncludedFile, row: u64) -> Strin
     let edition = file.edition.to_string();
     let after = row.saturating_sub(1).to_string();
     let mut pairs = vec![("lang", frame.language.tag()), ("_file", file.file.as_str())];
-    pairs.extend((file.table > 0).then_some(("_table", table.as_str())));
+    if file.table > 0 {
+        pairs.push(("_table", &table));
+    }
     pairs.push(("_edition", &edition));
-    pairs.extend((row > 1).then_some(("_after", after.as_str())));
+    if row > 1 {
+        pairs.push(("_after", &after));
+    }
     let path = format!("/dataset/{}/table", file.participant.named.dataset);
     format!("{}#rows", url::with_query(&path, pairs))
 }
@@ -142,15 +147,16 @@ impl Origin {
         let cell = |name: &str| batch.table().column(name).map_or("", |column| column.value(row));
         // A file may have several tables, so its name does not identify the one that a row is from.
         let place = batch.places().get(row).map_or(u64::MAX, |place| u64::from(*place));
-        let mut end = 0;
+        let mut rows_so_far = 0;
         let file = source.sources.iter().find(|file| {
-            end += file.report.rows;
-            place < end
+            rows_so_far += file.report.rows;
+            place < rows_so_far
         });
 
-        let marks = format!("; {};", cell(columns::DEVIATIONS));
+        // The cell is a list of `column: code`, so each item is searched for with its separators.
+        let deviation_list = format!("; {};", cell(columns::DEVIATIONS));
         let is_marked = |deviation: &&Deviation| {
-            marks.contains(&format!("; {}: {};", deviation.column, deviation.code))
+            deviation_list.contains(&format!("; {}: {};", deviation.column, deviation.code))
         };
         let reported = file.into_iter().flat_map(|file| &file.report.deviations);
         Self {
@@ -177,28 +183,28 @@ impl Origin {
         }
     }
 
-    /// Links to the row in its file, and shows the marks that no cell among `shown` has.
-    pub(super) fn source(&self, frame: &Frame, shown: &[Field]) -> Html {
-        let unseen = self
+    /// Links to the row in its file, and shows the marks that no cell among `shown_fields` has.
+    pub(super) fn source(&self, frame: &Frame, shown_fields: &[Field]) -> Html {
+        let in_hidden_columns = self
             .deviations
             .iter()
-            .filter(|deviation| !shown.iter().any(|field| is_about(deviation, field)));
+            .filter(|deviation| !shown_fields.iter().any(|field| is_about(deviation, field)));
         html! {
             @if let Some(file) = &self.file {
                 " "
                 a.origin href=(source_link(frame, file, self.row)) rel="nofollow" {
                     (frame.text(msg::SOURCE))
-                    span.hidden { ": " (cut(&file.file)) ", " (frame.text(general::ROW)) " " (self.row) }
+                    span.hidden { ": " (truncate(&file.file)) ", " (frame.text(general::ROW)) " " (self.row) }
                 }
             }
             @if self.is_duplicate {
                 " " small.reason { span aria-hidden="true" { "‡\u{a0}" } (frame.text(msg::DUPLICATE)) }
             }
-            @for deviation in unseen {
+            @for deviation in in_hidden_columns {
                 " "
                 small.reason {
                     span aria-hidden="true" { "†\u{a0}" }
-                    (cut(&deviation.column)) ": " (frame.text(msg::deviation(&deviation.code)))
+                    (truncate(&deviation.column)) ": " (frame.text(msg::deviation(&deviation.code)))
                 }
             }
         }
@@ -214,15 +220,15 @@ pub(super) fn legend(frame: &Frame, sheet: &TableView, origins: &[Origin]) -> Ht
     let explain = |deviation: &Deviation| {
         (sheet.label(&deviation.column), reading::message(frame, &deviation.message))
     };
-    let kinds: BTreeSet<(String, String)> =
+    let explanations: BTreeSet<(String, String)> =
         origins.iter().flat_map(|origin| &origin.deviations).map(explain).collect();
-    let empty = sheet.empty_fields().take(COLUMNS_SHOWN).map(|field| sheet.title(field));
-    let empty: Vec<String> = empty.collect();
+    let empty_columns = sheet.empty_fields().take(COLUMNS_SHOWN).map(|field| sheet.title(field));
+    let empty_columns: Vec<String> = empty_columns.collect();
     html! {
-        @if !kinds.is_empty() {
+        @if !explanations.is_empty() {
             details.remarks.rests {
                 summary { "† " (frame.text(msg::MARKS)) }
-                ul { @for (column, message) in kinds.iter().take(LEGEND_MAX) {
+                ul { @for (column, message) in explanations.iter().take(LEGEND_MAX) {
                     li { strong { (column) } ": " (message) }
                 } }
             }
@@ -230,8 +236,8 @@ pub(super) fn legend(frame: &Frame, sheet: &TableView, origins: &[Origin]) -> Ht
         @if origins.iter().any(|origin| origin.is_duplicate) {
             p.quiet.rests { "‡ " (frame.text(msg::DUPLICATE_TEXT)) }
         }
-        @if !origins.is_empty() && !empty.is_empty() {
-            p.quiet.rests { (frame.text(msg::EMPTY_COLUMNS)) " " (empty.join(", ")) "." }
+        @if !origins.is_empty() && !empty_columns.is_empty() {
+            p.quiet.rests { (frame.text(msg::EMPTY_COLUMNS)) " " (empty_columns.join(", ")) "." }
         }
     }
 }

@@ -48,15 +48,16 @@ impl Downloads<'_> {
     /// Shows all formats as one action, with a link to the licences of a combined table. `figure`
     /// links to the download of the figure.
     pub(crate) fn action(&self, frame: &Frame, figure: &Html) -> Html {
-        let licences = self.sheet.combined().map(|it| {
-            frame.path(&format!("/specification/{}/coverage#licences", it.specification.id))
+        let licences_url = self.sheet.combined().map(|source| {
+            frame.path(&format!("/specification/{}/coverage#licences", source.specification.id))
         });
         let content = html! {
             (figure)
             (self.section(frame))
-            @if let Some(link) = licences { p.rests { a href=(link) { (frame.text(general::LICENCES)) } } }
+            @if let Some(link) = licences_url { p.rests { a href=(link) { (frame.text(general::LICENCES)) } } }
         };
-        super::actions::folded("takeaway", frame.text(general::DOWNLOAD), false, &content)
+        let is_open = false;
+        super::actions::folded("takeaway", frame.text(general::DOWNLOAD), is_open, &content)
     }
 
     /// Returns the columns of the result that programs must not read as numbers.
@@ -70,8 +71,9 @@ impl Downloads<'_> {
         } else {
             request.query.columns.iter().filter_map(|name| table.field(name)).collect()
         };
-        let texts = |it: &&Field| is_text(it.column().kind(), it.column().meaning().role);
-        fields.into_iter().filter(texts).map(Field::key).collect()
+        let is_text_column =
+            |field: &&Field| is_text(field.column().kind(), field.column().meaning().role);
+        fields.into_iter().filter(is_text_column).map(Field::key).collect()
     }
 
     /// Shows the URLs from which other programs fetch the current rows.
@@ -80,7 +82,7 @@ impl Downloads<'_> {
             let path = self.sheet.download(format, self.options, Extent::Whole);
             frame.absolute(&path).unwrap_or(path)
         };
-        let is_fixed = self.sheet.question.is_fixed();
+        let is_fixed = self.sheet.table_request.is_fixed();
         html! {
             details #live {
                 summary { (frame.text(msg::LIVE)) }

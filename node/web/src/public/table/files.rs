@@ -79,35 +79,36 @@ pub(crate) fn count(frame: &Frame, table: &MultiFileTable) -> String {
     }
 }
 
-/// Says that a file is only one of several, if it is. `link` returns the URL for a table's name.
+/// Says that a file is only one of several, if it is. `table_url` returns the URL for a table's
+/// name.
 pub(crate) fn about_others(
     frame: &Frame,
     groups: &FileGroups<'_>,
     name: &str,
-    link: impl Fn(&str) -> String,
+    table_url: impl Fn(&str) -> String,
 ) -> Html {
     if let Some(table) = groups.larger_table(name) {
         return html! { p.warning role="note" {
             (frame.text(msg::ONLY)) " " (name) ". "
-            a href=(link(&table.address)) {
+            a href=(table_url(&table.address)) {
                 (frame.text(msg::WHOLE_TABLE)) " (" (frame.counted(table.files.len() as u64, msg::FILES)) ")"
             }
         } };
     }
-    let like = groups.like(&[name]);
-    if like.is_empty() {
+    let similar_files = groups.like(&[name]);
+    if similar_files.is_empty() {
         return html! {};
     }
 
     let undecided = groups.undecided();
-    let is_open = like.iter().chain([&name]).any(|file| undecided.contains(file));
-    html! { p.warning[is_open].quiet[!is_open] role="note" {
+    let is_undecided = similar_files.iter().chain([&name]).any(|file| undecided.contains(file));
+    html! { p.warning[is_undecided].quiet[!is_undecided] role="note" {
         (frame.text(msg::ONLY)) " " (name) ". " (frame.text(msg::LEFT_OUT)) " "
-        (like[..like.len().min(NAMED_MAX)].join(", "))
-        @if like.len() > NAMED_MAX { " … (" (frame.counted(like.len() as u64, msg::FILES)) ")" }
+        (similar_files[..similar_files.len().min(NAMED_MAX)].join(", "))
+        @if similar_files.len() > NAMED_MAX { " … (" (frame.counted(similar_files.len() as u64, msg::FILES)) ")" }
         ". "
-        @if is_open { @if let Some(together) = groups.together(name) {
-            a href=(link(&together.name)) rel="nofollow" { (frame.text(msg::TOGETHER)) }
-        } }
+        @if is_undecided && let Some(together) = groups.together(name) {
+            a href=(table_url(&together.name)) rel="nofollow" { (frame.text(msg::TOGETHER)) }
+        }
     } }
 }

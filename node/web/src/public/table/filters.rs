@@ -4,11 +4,11 @@
 //! above the result.
 
 use dela_catalogue::language::Words;
-use dela_tables::{Field, Kind, Query, QueryError, Remedy, Warning};
+use dela_tables::{Field, Kind, Query, QueryError, Remedy, Request, Warning};
 use maud::{Html, html};
 
 use super::sheet::{TableView, is_sort};
-use super::{CELL_CHARS_MAX, amounts, combined, cut};
+use super::{CELL_CHARS_MAX, amounts, combined, truncate};
 use crate::components::drill;
 use crate::components::layout::Frame;
 use crate::components::visualisation::caption::condition;
@@ -26,7 +26,7 @@ fn is_range(field: &Field) -> bool {
 
 /// Reads the values of each column in the form, if they are few and short.
 pub(crate) fn choices(sheet: &TableView) -> Result<Vec<Option<Vec<String>>>, QueryError> {
-    let read = |field: &Field| -> Result<Option<Vec<String>>, QueryError> {
+    let values_of = |field: &Field| -> Result<Option<Vec<String>>, QueryError> {
         let is_shape = field.column().kind() == Kind::Geometry;
         if is_range(field) || is_shape || field.distinct() > CHOICES_MAX {
             return Ok(None);
@@ -35,7 +35,7 @@ pub(crate) fn choices(sheet: &TableView) -> Result<Vec<Option<Vec<String>>>, Que
         values.retain(|value| !value.trim().is_empty());
         Ok(values.iter().all(|value| value.len() <= CELL_CHARS_MAX).then_some(values))
     };
-    sheet.fields().take(FILTERED_MAX).map(read).collect()
+    sheet.fields().take(FILTERED_MAX).map(values_of).collect()
 }
 
 /// Shows the field that searches all columns. A search keeps the rest of the query, and opens at
@@ -50,7 +50,7 @@ pub(crate) fn search(frame: &Frame, sheet: &TableView, has_map: bool) -> Html {
         form.search role="search" method="get" action=(action) {
             (sheet.hidden_fields(frame, kept.chain(sheet.chart.pairs())))
             label.hidden for="row-search" { (frame.text(msg::SEARCH_ROWS)) }
-            input #row-search type="search" name="_search" value=(sheet.given("_search"))
+            input #row-search type="search" name="_search" value=(sheet.parameter("_search"))
                 placeholder=(frame.text(msg::SEARCH_ROWS)) autocomplete="off";
             button type="submit" { (frame.text(general::SEARCH_BUTTON)) }
         }
@@ -60,30 +60,21 @@ pub(crate) fn search(frame: &Frame, sheet: &TableView, has_map: bool) -> Html {
 /// Lists the filters and the search, each with a link that removes it.
 pub(crate) fn active(frame: &Frame, sheet: &TableView) -> Html {
     let request = sheet.request().unwrap_or_default();
-    let conditions = sheet.non_empty_pairs().filter_map(|(name, value)| {
-        if name == "_search" {
-            let text = format!("{}: {}", frame.text(general::SEARCH_BUTTON), cut(value));
-            return Some((name, value, text));
+    let mut conditions = Vec::new();
+    for (name, value) in sheet.non_empty_pairs() {
+        if let Some(text) = describe_condition(frame, sheet, &request, (name, value)) {
+            conditions.push((name, value, text));
         }
-        if name == "_edition" || is_sort(name) || sheet.is_grouping(name) {
-            return None;
-        }
+    }
 
-        let filter = Query::parse([(name, value)]).ok()?.filters.pop()?;
-        let text = sheet.combined().and_then(|source| combined::condition(frame, source, &filter));
-        let text =
-            text.unwrap_or_else(|| condition(frame.language, &sheet.labelled(&request, &filter)));
-        Some((name, value, text))
-    });
-
-    let conditions: Vec<(&str, &str, String)> = conditions.collect();
     let is_no_condition =
         |name: &str, _: &str| conditions.iter().all(|(other_name, ..)| *other_name != name);
     html! {
         @if !conditions.is_empty() {
             ul.chosen {
                 @for (name, value, text) in &conditions {
-                    @let link = sheet.link(frame, |other_name, other_value| (other_name, other_value) != (*name, *value), None);
+                    @let is_other = |other_name: &str, other_value: &str| other_name != *name || other_value != *value;
+                    @let link = sheet.link(frame, is_other, None);
                     li { a href=(format!("{link}#result")) {
                         span.hidden { (frame.text(general::REMOVE_FILTER)) " " } (text) span aria-hidden="true" { "\u{a0}×" }
                     } }
@@ -96,6 +87,29 @@ pub(crate) fn active(frame: &Frame, sheet: &TableView) -> Html {
     }
 }
 
+/// Describes a parameter, if it is the search or a filter.
+fn describe_condition(
+    frame: &Frame,
+    sheet: &TableView,
+    request: &Request,
+    (name, value): (&str, &str),
+) -> Option<String> {
+    if name == "_search" {
+        return Some(format!("{}: {}", frame.text(general::SEARCH_BUTTON), truncate(value)));
+    }
+    if name == "_edition" || is_sort(name) || sheet.is_grouping(name) {
+        return None;
+    }
+
+    let filter = Query::parse([(name, value)]).ok()?.filters.pop()?;
+    if let Some(source) = sheet.combined()
+        && let Some(text) = combined::condition(frame, source, &filter)
+    {
+        return Some(text);
+    }
+    Some(condition(frame.language, &sheet.labelled(request, &filter)))
+}
+
 /// Links to the results that the warnings advise.
 pub(crate) fn remedies(frame: &Frame, sheet: &TableView, warnings: &[Warning]) -> Html {
     let mut links = Vec::new();
@@ -103,17 +117,14 @@ pub(crate) fn remedies(frame: &Frame, sheet: &TableView, warnings: &[Warning]) -
         warnings.iter().flat_map(|warning| &warning.remedies)
     {
         let Some((column, operator)) = name.rsplit_once("__") else { continue };
-        let selects = operator == "exact";
+        let selects_value = operator == "exact";
         // Another filter on the column may rule out the value that is selected.
-        let is_kept = |given: &str, _: &str| {
-            let filter =
-                Query::parse([(given, "1")]).ok().and_then(|mut query| query.filters.pop());
-            !selects || filter.is_none_or(|filter| filter.column != column)
-        };
-        let text = if selects {
-            format!("{} {}", frame.text(groups::SHOW_ONLY), cut(value))
+        let is_kept =
+            |parameter: &str, _: &str| !(selects_value && filters_column(parameter, column));
+        let text = if selects_value {
+            format!("{} {}", frame.text(groups::SHOW_ONLY), truncate(value))
         } else {
-            format!("{} {}", frame.text(groups::EXCLUDE_TOTALS), cut(&sheet.label(column)))
+            format!("{} {}", frame.text(groups::EXCLUDE_TOTALS), truncate(&sheet.label(column)))
         };
         links.push((sheet.link(frame, is_kept, [(name.as_str(), value.as_str())]), text));
     }
@@ -124,17 +135,31 @@ pub(crate) fn remedies(frame: &Frame, sheet: &TableView, warnings: &[Warning]) -
     }
 }
 
+fn filters_column(parameter: &str, column: &str) -> bool {
+    // Only the name decides which column is filtered, so any value will do.
+    let query = Query::parse([(parameter, "1")]);
+    query.is_ok_and(|query| query.filters.last().is_some_and(|filter| filter.column == column))
+}
+
 /// Shows the form that filters the columns. `choices` has the values that each one offers.
 pub(crate) fn form(frame: &Frame, sheet: &TableView, choices: &[Option<Vec<String>>]) -> Html {
     // The parameters whose values the form's own fields show.
-    let mut shown = Vec::new();
+    let mut shown_parameters = Vec::new();
     let mut fieldsets = Vec::new();
     for (number, (field, choices)) in sheet.fields().zip(choices).enumerate() {
-        fieldsets.push(fieldset(frame, sheet, (number, field), choices.as_deref(), &mut shown));
+        fieldsets.push(fieldset(
+            frame,
+            sheet,
+            (number, field),
+            choices.as_deref(),
+            &mut shown_parameters,
+        ));
     }
-    let kept = sheet.non_empty_pairs().filter(|(name, value)| {
-        !(shown.iter().any(|shown_name| shown_name == name) && sheet.given(name) == *value)
-    });
+    let is_in_field = |name: &str, value: &str| {
+        shown_parameters.iter().any(|shown_name| shown_name == name)
+            && sheet.parameter(name) == value
+    };
+    let kept = sheet.non_empty_pairs().filter(|(name, value)| !is_in_field(name, value));
     html! {
         details.filters name="actions" {
             summary { (frame.text(general::FILTERS)) }
@@ -148,32 +173,35 @@ pub(crate) fn form(frame: &Frame, sheet: &TableView, choices: &[Option<Vec<Strin
 }
 
 /// Returns the fields that filter a column: a list if it has few values, a range if they can be
-/// compared, and else a word. It adds the names of the parameters that they show to `shown`.
+/// compared, and else a word. It adds the names of the parameters that they show to
+/// `shown_parameters`.
 fn fieldset(
     frame: &Frame,
     sheet: &TableView,
     (number, field): (usize, &Field),
     choices: Option<&[String]>,
-    shown: &mut Vec<String>,
+    shown_parameters: &mut Vec<String>,
 ) -> Html {
-    let mut input = |comparison: &str, label: Words| {
+    let mut text_input = |comparison: &str, label: Words| {
         let name = format!("{}__{comparison}", field.key());
         let id = format!("f{number}-{comparison}");
         let markup = html! {
             label for=(id) { (frame.text(label)) }
-            input id=(id) type="text" name=(name) value=(sheet.given(&name)) autocomplete="off";
+            input id=(id) type="text" name=(name) value=(sheet.parameter(&name)) autocomplete="off";
         };
-        shown.push(name);
+        shown_parameters.push(name);
         markup
     };
 
     let controls = if is_range(field) {
-        html! { (input("greater", general::FROM)) (input("less", msg::TO)) }
+        html! { (text_input("greater", general::FROM)) (text_input("less", msg::TO)) }
     } else if let Some(choices) = choices {
         let name = equal_to(field);
-        let chosen = choices.iter().find(|choice| *choice == sheet.given(&name));
+        let chosen = choices.iter().find(|choice| *choice == sheet.parameter(&name));
         // A value that is not in the list does not count as shown, so the form passes it on.
-        shown.extend(chosen.map(|_| name.clone()));
+        if chosen.is_some() {
+            shown_parameters.push(name.clone());
+        }
         html! {
             label.hidden for=(format!("f{number}")) { (sheet.title(field)) }
             select id=(format!("f{number}")) name=(name) {
@@ -184,7 +212,7 @@ fn fieldset(
             }
         }
     } else {
-        html! { (input("contains", general::CONTAINS)) (input("notcontains", picture::LACKS)) }
+        html! { (text_input("contains", general::CONTAINS)) (text_input("notcontains", picture::LACKS)) }
     };
 
     html! {

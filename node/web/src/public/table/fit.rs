@@ -17,8 +17,8 @@ const FITTING: [(usize, Screen); 3] =
 /// Returns whether a heading has one of some words in lower case, which spaces separate.
 pub(super) fn has_word(heading: &str, words: &str) -> bool {
     let heading = heading.to_lowercase();
-    let mut own = heading.split(|character: char| !character.is_alphanumeric());
-    own.any(|word| words.split(' ').any(|one| one == word))
+    let mut heading_words = heading.split(|character: char| !character.is_alphanumeric());
+    heading_words.any(|word| words.split(' ').any(|wanted| wanted == word))
 }
 
 /// Returns whether a heading is that of identifiers, coordinates or dates of editing.
@@ -42,7 +42,7 @@ pub(super) fn screens(sheet: &TableView, listing: &Listing) -> Option<Vec<Option
         return None;
     }
     let mut screens = vec![None; listing.fields.len()];
-    for (rank, column) in ranked(sheet, listing).into_iter().enumerate() {
+    for (rank, column) in columns_by_importance(sheet, listing).into_iter().enumerate() {
         let fitting = FITTING.iter().find(|(count, _)| rank < *count);
         if let Some(screen) = screens.get_mut(column) {
             *screen = fitting.map(|(_, screen)| *screen);
@@ -52,54 +52,33 @@ pub(super) fn screens(sheet: &TableView, listing: &Listing) -> Option<Vec<Option
 }
 
 /// Returns the positions of the columns, the most telling first.
-fn ranked(sheet: &TableView, listing: &Listing) -> Vec<usize> {
+fn columns_by_importance(sheet: &TableView, listing: &Listing) -> Vec<usize> {
     let fields = &listing.fields;
-    let is_fixed = |field: &Field| {
-        let mut filters = listing.request.query.filters.iter();
-        listing.total > 1
-            && field.column().kind() != Kind::Date
-            && filters.any(|filter| {
-                filter.comparison == Comparison::Exact && filter.column == field.key()
-            })
-    };
+    let is_dull = |index, field: &Field| is_uninformative(sheet, listing, index, field);
+    let is_code = |index, field: &Field| has_codes(listing, index, field);
 
-    let texts =
-        |index: usize| listing.rows.iter().filter_map(move |row| Some(row.get(index)?.text.trim()));
-    // Invoice numbers such as `D1201` are read as text.
-    let is_code = |index: usize, field: &Field| match field.column().kind() {
-        Kind::Text => {
-            texts(index).all(|text| !text.contains(' ') && text.contains(char::is_numeric))
-        }
-        kind => kind == Kind::Code,
-    };
-    let is_dull = |index: usize, field: &Field| {
-        texts(index).all(str::is_empty)
-            || is_fixed(field)
-            || (field.distinct() == 1 && sheet.table.rows() > 1)
-            || field.column().kind() == Kind::Geometry
-            || is_technical(field.key())
-    };
-
-    let first = |is_wanted: &dyn Fn(&Field) -> bool| {
-        let is_telling = |index, field| !is_dull(index, field) && !is_code(index, field);
-        fields
-            .iter()
-            .enumerate()
-            .position(|(index, field)| is_wanted(field) && is_telling(index, field))
+    let first_informative = |is_wanted: &dyn Fn(&Field) -> bool| {
+        fields.iter().enumerate().position(|(index, field)| {
+            is_wanted(field) && !is_dull(index, field) && !is_code(index, field)
+        })
     };
     let is_text = |field: &Field| field.column().kind() == Kind::Text;
     let is_measure = |field: &Field| field.role() == Role::Measure && !is_tax(field.key());
     let amount = summed(sheet, fields).first().map(|field| field.key());
 
-    let leading = [
-        fields.iter().position(|field| listing.descends(field).is_some()),
-        // It has the publisher, and the link to the row's source.
-        (!listing.origins.is_empty()).then_some(0),
-        fields.iter().position(|field| Some(field.key()) == amount).or_else(|| first(&is_measure)),
-        first(&|field| is_text(field) && is_name(&sheet.title(field))).or_else(|| first(&is_text)),
-        first(&Field::is_time),
-    ];
+    let sorted_column = fields.iter().position(|field| listing.descends(field).is_some());
+    // The first column of a combined table has the publisher, and the link to the row's source.
+    let publisher_column = (!listing.origins.is_empty()).then_some(0);
+    let amount_column = fields
+        .iter()
+        .position(|field| Some(field.key()) == amount)
+        .or_else(|| first_informative(&is_measure));
+    let name_column = first_informative(&|field| is_text(field) && is_name(&sheet.title(field)))
+        .or_else(|| first_informative(&is_text));
+    let time_column = first_informative(&Field::is_time);
+    let leading = [sorted_column, publisher_column, amount_column, name_column, time_column];
 
+    // The leading columns come first, and codes and uninformative columns last.
     let rank = |(index, field): (usize, &Field)| {
         let place = leading.iter().position(|leader| *leader == Some(index));
         (place.unwrap_or(leading.len()), is_dull(index, field), is_code(index, field), index)
@@ -107,4 +86,36 @@ fn ranked(sheet: &TableView, listing: &Listing) -> Vec<usize> {
     let mut ranks: Vec<_> = fields.iter().enumerate().map(rank).collect();
     ranks.sort_unstable();
     ranks.into_iter().map(|(.., index)| index).collect()
+}
+
+fn listed_texts(listing: &Listing, column: usize) -> impl Iterator<Item = &str> {
+    listing.rows.iter().filter_map(move |row| Some(row.get(column)?.text.trim()))
+}
+
+fn has_codes(listing: &Listing, index: usize, field: &Field) -> bool {
+    match field.column().kind() {
+        // Invoice numbers such as `D1201` are read as text.
+        Kind::Text => listed_texts(listing, index)
+            .all(|text| !text.contains(' ') && text.contains(char::is_numeric)),
+        kind => kind == Kind::Code,
+    }
+}
+
+/// Returns whether a column does little to tell the listed rows apart.
+fn is_uninformative(sheet: &TableView, listing: &Listing, index: usize, field: &Field) -> bool {
+    let kind = field.column().kind();
+    let has_exact_filter = listing
+        .request
+        .query
+        .filters
+        .iter()
+        .any(|filter| filter.comparison == Comparison::Exact && filter.column == field.key());
+    let is_fixed_by_filter = has_exact_filter && listing.total > 1 && kind != Kind::Date;
+    let is_constant = field.distinct() == 1 && sheet.table.rows() > 1;
+
+    listed_texts(listing, index).all(str::is_empty)
+        || is_fixed_by_filter
+        || is_constant
+        || kind == Kind::Geometry
+        || is_technical(field.key())
 }

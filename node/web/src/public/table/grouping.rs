@@ -27,6 +27,16 @@ const ANY_CASE: &str = "_any_case";
 /// The value of [`FUNCTION`] that only counts rows.
 const ROWS_ONLY: &str = "rows";
 
+const OFFERED_FUNCTIONS: [Function; 7] = [
+    Function::Sum,
+    Function::Avg,
+    Function::Median,
+    Function::Min,
+    Function::Max,
+    Function::Count,
+    Function::Distinct,
+];
+
 /// A measure is offered as a group if it has at most this many values, as grades have.
 const MEASURE_GROUPS_MAX: usize = 40;
 
@@ -41,14 +51,14 @@ pub(crate) struct Choice {
 
 impl Choice {
     /// Removes the form's parameters from a query. Returns `None` if it was not submitted.
-    pub(crate) fn take(question: &mut TableRequest) -> Option<Self> {
-        let word = question.take(FUNCTION)?;
+    pub(crate) fn take(table_request: &mut TableRequest) -> Option<Self> {
+        let word = table_request.take(FUNCTION)?;
         Some(Self {
-            groups: GROUPS.iter().filter_map(|name| question.take(name)).collect(),
+            groups: GROUPS.iter().filter_map(|name| table_request.take(name)).collect(),
             function: Function::named(&word),
-            column: question.take(COLUMN).filter(|column| !column.is_empty()),
-            divisor: question.take(DIVISOR).filter(|column| !column.is_empty()),
-            ignores_case: question.take(ANY_CASE).is_some(),
+            column: table_request.take(COLUMN).filter(|column| !column.is_empty()),
+            divisor: table_request.take(DIVISOR).filter(|column| !column.is_empty()),
+            ignores_case: table_request.take(ANY_CASE).is_some(),
         })
     }
 
@@ -63,9 +73,9 @@ impl Choice {
         groups.reverse();
 
         let is_time = |(_, column): &(&str, &str)| {
-            let is_time =
-                |field: &Field| field.column().kind() == Kind::Date || field.role() == Role::Time;
-            sheet.table.field(column).is_some_and(is_time)
+            sheet.table.field(column).is_some_and(|field| {
+                field.column().kind() == Kind::Date || field.role() == Role::Time
+            })
         };
 
         let mut added: Vec<(String, &str)> = Vec::new();
@@ -76,30 +86,36 @@ impl Choice {
             added.push((format!("{column}__groupby"), grouping));
         }
 
-        let rows = Aggregate::new("", Function::Count).key();
-        let mut chosen = None;
-        if let Some(column) = self.column.as_deref()
-            && let Some(divisor) = self.divisor.as_deref()
-        {
-            // A ratio comes first, so that it is charted, and its two sums follow.
-            let ratio = Aggregate::per(column, divisor).key();
-            added.push((chosen.insert(ratio).clone(), divisor));
-            added.extend(
-                [column, divisor].map(|key| (Aggregate::new(key, Function::Sum).key(), "")),
-            );
-        } else if let Some(column) = self.column.as_deref()
-            && let Some(function) = self.function
-        {
-            added.push((chosen.insert(Aggregate::new(column, function).key()).clone(), ""));
-        }
-
-        added.push((rows.clone(), ""));
+        let leading_aggregate = self.add_aggregates(&mut added);
+        let row_count = Aggregate::new("", Function::Count).key();
+        added.push((row_count.clone(), ""));
         if !groups.is_empty() && !groups.iter().any(is_time) {
-            added.push(("_sort_desc".to_owned(), chosen.as_ref().unwrap_or(&rows).as_str()));
+            added.push((
+                "_sort_desc".to_owned(),
+                leading_aggregate.as_deref().unwrap_or(&row_count),
+            ));
         }
 
         let added = added.iter().map(|(name, value)| (name.as_str(), *value));
         format!("{}#result", sheet.link(frame, |name, _| sheet.selects_rows(name), added))
+    }
+
+    /// Adds the parameters of the chosen calculation, and returns the key of the first.
+    fn add_aggregates<'a>(&'a self, parameters: &mut Vec<(String, &'a str)>) -> Option<String> {
+        let column = self.column.as_deref()?;
+        if let Some(divisor) = self.divisor.as_deref() {
+            // A ratio comes first, so that it is charted, and its two sums follow.
+            let ratio = Aggregate::per(column, divisor).key();
+            parameters.push((ratio.clone(), divisor));
+            parameters.extend(
+                [column, divisor].map(|key| (Aggregate::new(key, Function::Sum).key(), "")),
+            );
+            return Some(ratio);
+        }
+
+        let aggregate = Aggregate::new(column, self.function?).key();
+        parameters.push((aggregate.clone(), ""));
+        Some(aggregate)
     }
 }
 
@@ -139,6 +155,7 @@ pub(crate) fn operands(sheet: &TableView) -> Vec<&Field> {
     fields.sort_by_key(|field| {
         let column = field.column();
         let is_summed = column.meaning().summing != Summing::Never;
+        // False sorts first, so measures that can be summed and have decimals lead.
         (field.role() != Role::Measure, !is_summed, field.value_type() == ValueType::Integer)
     });
     fields.truncate(COLUMNS_SHOWN);
@@ -153,13 +170,14 @@ pub(crate) fn select(
     options: &[(String, String)],
     chosen: Option<&(String, String)>,
 ) -> Html {
-    let missing = chosen.filter(|(value, _)| options.iter().all(|(other, _)| other != value));
+    let unlisted_choice =
+        chosen.filter(|(value, _)| options.iter().all(|(other, _)| other != value));
     let id = format!("group{name}");
     html! {
         div {
             label for=(id) { (frame.text(label)) }
             select id=(id) name=(name) {
-                @for (value, text) in options.iter().chain(missing) {
+                @for (value, text) in options.iter().chain(unlisted_choice) {
                     option value=(value) selected[chosen.is_some_and(|(other, _)| other == value)] { (text) }
                 }
             }
@@ -169,76 +187,24 @@ pub(crate) fn select(
 
 /// Shows the form, filled in with the grouping of the page.
 pub(super) fn form(frame: &Frame, sheet: &TableView) -> Html {
-    let table = &sheet.table;
     let request = sheet.request().unwrap_or_default();
-    let option = |value: &str, text: Words| (value.to_owned(), frame.text(text).to_owned());
-    let group = |index: usize, field: (&str, Words), nothing: Words| {
-        let ways =
-            sheet.fields().take(COLUMNS_SHOWN).flat_map(|offered| ways_to_group(sheet, offered));
-        let options: Vec<_> = [option("", nothing)].into_iter().chain(ways).collect();
-        let chosen = request.groups.get(index);
-        let chosen = chosen.and_then(|group_by| {
-            Some(group_option(sheet, table.field(&group_by.column)?, group_by.period))
-        });
-        select(frame, field, &options, chosen.as_ref())
-    };
-
-    let function = |function: Function| option(function.word(), function_name(function));
-    let functions = [
-        Function::Sum,
-        Function::Avg,
-        Function::Median,
-        Function::Min,
-        Function::Max,
-        Function::Count,
-        Function::Distinct,
-    ];
-    let functions =
-        [option(ROWS_ONLY, general::NUMBER_OF_ROWS)].into_iter().chain(functions.map(function));
-
-    let column = |field: &Field| (field.key().to_owned(), sheet.title(field));
-    // Texts can be counted.
-    let texts =
-        sheet.fields().filter(|field| matches!(field.column().kind(), Kind::Text | Kind::Code));
-    let columns: Vec<_> =
-        operands(sheet).into_iter().chain(texts).take(COLUMNS_SHOWN).map(column).collect();
-
-    let mut aggregates = request.aggregates.iter().filter(|aggregate| !aggregate.column.is_empty());
-    let chosen = aggregates.find_map(|aggregate| {
-        let listed = if aggregate.divisor.is_some() { Function::Sum } else { aggregate.function };
-        Some((function(listed), column(table.field(&aggregate.column)?)))
-    });
-    let numbers = operands(sheet).into_iter().filter(|field| field.column().kind() == Kind::Number);
-    let divisors: Vec<_> =
-        [option("", msg::NOT_DIVIDED)].into_iter().chain(numbers.map(column)).collect();
-    let divisor = request
-        .aggregates
-        .iter()
-        .find_map(|aggregate| table.field(aggregate.divisor.as_ref()?))
-        .map(column);
-    let (chosen_function, chosen_column) = chosen.unzip();
-
+    let row_filters = sheet.non_empty_pairs().filter(|(name, _)| sheet.selects_rows(name));
     let is_grouped = sheet.non_empty_pairs().any(|(name, _)| sheet.is_grouping(name));
     // A combined table has its comparison instead.
-    let needs_groups = !table.fits_in_memory() && sheet.combined().is_none();
+    let needs_groups = !sheet.table.fits_in_memory() && sheet.combined().is_none();
+    let ignores_case = request.groups.iter().any(|group| group.ignores_case);
     let [first, second] = GROUPS;
 
     html! {
         details.change.grouping open[is_grouped || needs_groups] {
             summary { (frame.text(msg::GROUP)) }
             form method="get" action=(sheet.path()) {
-                (sheet.hidden_fields(frame, sheet.non_empty_pairs().filter(|(name, _)| sheet.selects_rows(name))))
-                (group(0, (first, msg::GROUP_BY), msg::ALL_ROWS))
-                (group(1, (second, msg::THEN_BY), msg::NOTHING_MORE))
-                @if columns.is_empty() && chosen_column.is_none() {
-                    input type="hidden" name=(FUNCTION) value=(ROWS_ONLY);
-                } @else {
-                    (select(frame, (FUNCTION, msg::CALCULATE), &functions.collect::<Vec<_>>(), chosen_function.as_ref()))
-                    (select(frame, (COLUMN, msg::OF_COLUMN), &columns, chosen_column.as_ref()))
-                    @if divisors.len() > 2 { (select(frame, (DIVISOR, msg::DIVIDED_BY), &divisors, divisor.as_ref())) }
-                }
+                (sheet.hidden_fields(frame, row_filters))
+                (group_select(frame, sheet, (first, msg::GROUP_BY), msg::ALL_ROWS, request.groups.first()))
+                (group_select(frame, sheet, (second, msg::THEN_BY), msg::NOTHING_MORE, request.groups.get(1)))
+                (calculation_fields(frame, sheet, &request))
                 label.tick {
-                    input type="checkbox" name=(ANY_CASE) checked[request.groups.iter().any(|group| group.ignores_case)];
+                    input type="checkbox" name=(ANY_CASE) checked[ignores_case];
                     (frame.text(msg::IGNORE_CASE))
                 }
                 button.button type="submit" { (frame.text(msg::SUBMIT)) }
@@ -247,16 +213,89 @@ pub(super) fn form(frame: &Frame, sheet: &TableView) -> Html {
     }
 }
 
+/// Shows the list of the ways to group, which begins with an option for no group.
+fn group_select(
+    frame: &Frame,
+    sheet: &TableView,
+    name_and_label: (&str, Words),
+    no_group_text: Words,
+    current: Option<&GroupBy>,
+) -> Html {
+    let mut options = vec![(String::new(), frame.text(no_group_text).to_owned())];
+    options
+        .extend(sheet.fields().take(COLUMNS_SHOWN).flat_map(|field| ways_to_group(sheet, field)));
+    let chosen = current.and_then(|group| {
+        let field = sheet.table.field(&group.column)?;
+        Some(group_option(sheet, field, group.period))
+    });
+    select(frame, name_and_label, &options, chosen.as_ref())
+}
+
+/// Shows the lists of functions, columns and divisors, if there is a column to calculate with.
+fn calculation_fields(frame: &Frame, sheet: &TableView, request: &Request) -> Html {
+    let option = |value: &str, text: Words| (value.to_owned(), frame.text(text).to_owned());
+    let function_option = |function: Function| option(function.word(), function_name(function));
+    let column_option = |field: &Field| (field.key().to_owned(), sheet.title(field));
+
+    let mut functions = vec![option(ROWS_ONLY, general::NUMBER_OF_ROWS)];
+    functions.extend(OFFERED_FUNCTIONS.map(function_option));
+
+    // Texts can be counted.
+    let texts =
+        sheet.fields().filter(|field| matches!(field.column().kind(), Kind::Text | Kind::Code));
+    let columns: Vec<_> =
+        operands(sheet).into_iter().chain(texts).take(COLUMNS_SHOWN).map(column_option).collect();
+
+    let numbers = operands(sheet).into_iter().filter(|field| field.column().kind() == Kind::Number);
+    let mut divisors = vec![option("", msg::NOT_DIVIDED)];
+    divisors.extend(numbers.map(column_option));
+    let has_several_numbers = divisors.len() > 2;
+
+    let chosen = chosen_calculation(sheet, request);
+    let chosen_function = chosen.map(|(function, _)| function_option(function));
+    let chosen_column = chosen.map(|(_, field)| column_option(field));
+    let chosen_divisor = request
+        .aggregates
+        .iter()
+        .find_map(|aggregate| sheet.table.field(aggregate.divisor.as_ref()?))
+        .map(column_option);
+
+    html! {
+        @if columns.is_empty() && chosen_column.is_none() {
+            input type="hidden" name=(FUNCTION) value=(ROWS_ONLY);
+        } @else {
+            (select(frame, (FUNCTION, msg::CALCULATE), &functions, chosen_function.as_ref()))
+            (select(frame, (COLUMN, msg::OF_COLUMN), &columns, chosen_column.as_ref()))
+            @if has_several_numbers {
+                (select(frame, (DIVISOR, msg::DIVIDED_BY), &divisors, chosen_divisor.as_ref()))
+            }
+        }
+    }
+}
+
+/// Returns the function and the column of the first aggregate that has a column.
+fn chosen_calculation<'a>(
+    sheet: &'a TableView,
+    request: &Request,
+) -> Option<(Function, &'a Field)> {
+    let mut aggregates = request.aggregates.iter().filter(|aggregate| !aggregate.column.is_empty());
+    aggregates.find_map(|aggregate| {
+        // The form shows a ratio as a sum with a divisor.
+        let function = if aggregate.divisor.is_some() { Function::Sum } else { aggregate.function };
+        Some((function, sheet.table.field(&aggregate.column)?))
+    })
+}
+
 /// Returns whether a link from a figure or a group to its rows keeps a parameter.
 pub(crate) fn leads_to_rows(sheet: &TableView, name: &str) -> bool {
-    sheet.selects_rows(name) && sheet.chart.pairs().all(|(own, _)| own != name)
+    sheet.selects_rows(name) && sheet.chart.pairs().all(|(chart_option, _)| chart_option != name)
 }
 
 /// Returns the parameter that makes a group's rows open with the sum that the result leads with.
 pub(super) fn total_of(request: &Request) -> Option<(&'static str, &str)> {
     let sorted_by = request.query.sort.as_ref().map(|(key, _)| key);
-    let sums = request.aggregates.iter().filter(|one| one.function == Function::Sum);
-    let leading = sums.min_by_key(|one| Some(&one.key()) != sorted_by)?;
+    let sums = request.aggregates.iter().filter(|aggregate| aggregate.function == Function::Sum);
+    let leading = sums.min_by_key(|aggregate| Some(&aggregate.key()) != sorted_by)?;
     Some((TOTAL, &leading.column))
 }
 
@@ -289,13 +328,14 @@ pub(super) fn link_to_rows(
         }
         added.extend(drill(field, group, &cell.text).selecting);
     }
+    if added.is_empty() {
+        return None;
+    }
+
+    let group_filters = || added.iter().map(|(name, value)| (name.as_str(), value.as_str()));
     let is_kept = |name: &str, value: &str| {
-        leads_to_rows(sheet, name)
-            && !added
-                .iter()
-                .any(|(added_name, added_value)| added_name == name && added_value == value)
+        leads_to_rows(sheet, name) && group_filters().all(|filter| filter != (name, value))
     };
-    let pairs =
-        added.iter().map(|(name, value)| (name.as_str(), value.as_str())).chain(total_of(request));
-    (!added.is_empty()).then(|| format!("{}#result", sheet.link(frame, is_kept, pairs)))
+    let link = sheet.link(frame, is_kept, group_filters().chain(total_of(request)));
+    Some(format!("{link}#result"))
 }

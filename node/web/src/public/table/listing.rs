@@ -2,10 +2,11 @@
 //!
 //! Invariant: its size does not depend on the table. Long cells are shortened as they are read.
 
+use dela_core::basis::Basis;
 use dela_core::tables::{Answer, TableError};
 use dela_protocol::api::PublisherBasis;
 use dela_tables::basis::DaySet;
-use dela_tables::{Field, QueryError, Request, Table, Warning};
+use dela_tables::{Batch, Field, QueryError, Request, Table, Warning};
 
 use super::COLUMNS_SHOWN;
 use super::combined::{self, Origin};
@@ -94,32 +95,36 @@ impl Listing {
     /// Runs another request on a sheet's table.
     pub(super) fn of(sheet: &TableView, mut request: Request) -> Result<Self, TableError> {
         let table = &sheet.table;
-        let step = fit_to_page(sheet, &mut request);
+        let page_size = fit_to_page(sheet, &mut request);
         // The chart needs all groups, and the page is then a part of them.
-        let mut needs_all = !request.groups.is_empty();
-        let mut first = request.clone();
-        if needs_all {
-            first.query.after = 0;
-            first.query.limit = usize::MAX;
+        let mut needs_all_groups = !request.groups.is_empty();
+        let mut widened = request.clone();
+        if needs_all_groups {
+            widened.query.after = 0;
+            widened.query.limit = usize::MAX;
         }
         // Only single rows of a combined table have an origin.
-        let origins = if request.is_grouped() { None } else { sheet.combined() };
-        let added = origins.map_or(0, |_| combined::add_origin(table, &mut first.query.columns));
+        let origin_source = if request.is_grouped() { None } else { sheet.combined() };
+        let origin_columns = match origin_source {
+            Some(_) => combined::add_origin(table, &mut widened.query.columns),
+            None => 0,
+        };
         let answer = |request| table.answer(request, &sheet.conditions);
-        let Answer { mut cursor, basis, .. } = match answer(&first) {
+        let Answer { mut cursor, basis, .. } = match answer(&widened) {
             // One page of groups may be within the limits, without a chart.
-            Err(TableError::Query(QueryError::Refused(_))) if core::mem::take(&mut needs_all) => {
+            Err(TableError::Query(QueryError::Refused(_))) if needs_all_groups => {
+                needs_all_groups = false;
                 answer(&request)?
             }
             result => result?,
         };
-        let shown = cursor.fields().len().saturating_sub(added).min(COLUMNS_SHOWN);
+        let shown_columns = cursor.fields().len().saturating_sub(origin_columns).min(COLUMNS_SHOWN);
         let mut listing = Self {
-            fields: cursor.fields().iter().take(shown).cloned().collect(),
+            fields: cursor.fields().iter().take(shown_columns).cloned().collect(),
             rows: Vec::new(),
             origins: Vec::new(),
             after: request.query.after.min(cursor.total()),
-            step,
+            step: page_size,
             total: cursor.total(),
             matching_rows: cursor.matching_rows(),
             left_out: cursor.left_out(),
@@ -133,34 +138,48 @@ impl Listing {
             request,
         };
 
-        listing.warnings.extend(if sheet.combined().is_some() {
-            combined::page_warnings(basis.warnings.clone(), listing.request.is_grouped())
-        } else {
-            basis.warnings.clone()
-        });
-        if needs_all {
+        listing.add_basis_warnings(sheet, basis.warnings.clone());
+        if needs_all_groups {
             if let Some(batch) = cursor.into_batch(GROUPS_BYTES_MAX)? {
-                let groups = Groups {
-                    request: &listing.request,
-                    batch: &batch,
-                    fields: &listing.fields,
-                    matching_rows: listing.matching_rows,
-                    basis: &basis,
-                };
-                listing.chart = GroupChart::new(sheet, &groups)?;
-                listing.add_rows(batch.table(), listing.after);
+                listing.add_all_groups(sheet, &batch, &basis)?;
                 return Ok(listing);
             }
             cursor = table.answer(&listing.request, &sheet.conditions)?.cursor;
         }
         while let Some(batch) = cursor.next_batch()? {
             listing.add_rows(batch.table(), 0);
-            if let Some(source) = origins {
-                let rows = 0..batch.table().rows().min(step);
+            if let Some(source) = origin_source {
+                let rows = 0..batch.table().rows().min(page_size);
                 listing.origins.extend(rows.map(|row| Origin::read(source, &batch, row)));
             }
         }
         Ok(listing)
+    }
+
+    fn add_basis_warnings(&mut self, sheet: &TableView, mut warnings: Vec<Warning>) {
+        if sheet.combined().is_some() {
+            warnings = combined::page_warnings(warnings, self.request.is_grouped());
+        }
+        self.warnings.extend(warnings);
+    }
+
+    /// Charts a batch with all groups, and lists those on the page.
+    fn add_all_groups(
+        &mut self,
+        sheet: &TableView,
+        batch: &Batch,
+        basis: &Basis,
+    ) -> Result<(), TableError> {
+        let groups = Groups {
+            request: &self.request,
+            batch,
+            fields: &self.fields,
+            matching_rows: self.matching_rows,
+            basis,
+        };
+        self.chart = GroupChart::new(sheet, &groups)?;
+        self.add_rows(batch.table(), self.after);
+        Ok(())
     }
 
     /// Returns all its warnings, in the order of the page.

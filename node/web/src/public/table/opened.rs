@@ -73,14 +73,14 @@ pub(super) fn text(sheet: &TableView, field: &Field, cell: &Cell) -> String {
 
 fn filter_links(frame: &Frame, sheet: &TableView, field: &Field, cell: &Cell) -> Html {
     let Drill { selecting, excluding } = Drill::of_value(field.key(), &cell.text);
-    let is_given = |(name, value): &Parameter| {
+    let is_active = |(name, value): &Parameter| {
         sheet.non_empty_pairs().any(|pair| pair == (name.as_str(), value.as_str()))
     };
     let links = [(selecting.first(), groups::SHOW_ONLY), (excluding.as_ref(), groups::EXCLUDE)];
     html! {
-        @if !selecting.iter().any(is_given) { span.narrowing {
+        @if !selecting.iter().any(is_active) { span.narrowing {
             @for (filter, verb) in links { @if let Some((name, value)) = filter {
-                @let link = sheet.link(frame, |_, _| true, [(name.as_str(), value.as_str())]);
+                @let link = sheet.link_with(frame, [(name.as_str(), value.as_str())]);
                 a href={ (link) "#result" } rel="nofollow" {
                     (frame.text(verb)) span.hidden { " " (sheet.title(field)) }
                 }

@@ -46,36 +46,48 @@ impl Picker {
 
         let mut values = sheet.table.values(field.key(), VALUES_MAX)?;
         values.retain(|value| !value.trim().is_empty());
-        let fits = values.iter().map(String::len).sum::<usize>() <= BYTES_MAX;
-        let (has_lines, chart) =
-            chart.map_or_default(|drawn| (drawn.step.is_some(), parameters(sheet, drawn, field)));
-        Ok(fits.then(|| Self { field: field.clone(), values, chart, has_lines }))
+        if values.iter().map(String::len).sum::<usize>() > BYTES_MAX {
+            return Ok(None);
+        }
+
+        let has_lines = chart.is_some_and(|chart| chart.step.is_some());
+        let chart = chart.map_or_default(|chart| chart_parameters(sheet, chart, field));
+        Ok(Some(Self { field: field.clone(), values, chart, has_lines }))
     }
 
     pub(super) fn form(&self, frame: &Frame, sheet: &TableView) -> Html {
         let equal_key = equal_to(&self.field);
         let list_key = format!("{}__in", self.field.key());
-        let list = sheet.given(&list_key);
+        let list = sheet.parameter(&list_key);
         let chosen: Vec<&str> = list
             .split(if list.contains(BETWEEN) { BETWEEN } else { ',' })
-            .chain([sheet.given(&equal_key)])
+            .chain([sheet.parameter(&equal_key)])
             .collect();
 
-        let kept = sheet.non_empty_pairs().chain(sheet.chart.pairs()).filter(|(name, _)| {
-            *name != equal_key
-                && *name != list_key
-                && self.chart.iter().all(|(option, _)| option != *name)
-        });
+        let is_set_by_form = |name: &str| {
+            name == equal_key
+                || name == list_key
+                || self.chart.iter().any(|(option, _)| option == name)
+        };
+        let hidden = sheet
+            .non_empty_pairs()
+            .chain(sheet.chart.pairs())
+            .filter(|(name, _)| !is_set_by_form(name))
+            .chain(self.chart.iter().map(|(name, value)| (name.as_str(), value.as_str())))
+            .chain([(COLUMN, self.field.key())]);
 
         html! {
             details.picker name="actions" {
                 summary { (frame.text(msg::SELECT)) " " (sheet.title(&self.field)) }
                 form method="get" action=(sheet.path()) {
-                    (sheet.hidden_fields(frame, kept.chain(self.chart.iter().map(|(name, value)| (name.as_str(), value.as_str()))).chain([(COLUMN, self.field.key())])))
+                    (sheet.hidden_fields(frame, hidden))
                     fieldset data-find=(frame.text(msg::FIND)) {
                         legend { (sheet.title(&self.field)) @if self.has_lines { ". " (frame.text(msg::SIX_LINES)) } }
                         div { @for value in &self.values {
-                            label { input type="checkbox" name=(VALUE) value=(value) checked[chosen.contains(&&**value)]; (sheet.wording(&self.field, value)) }
+                            label {
+                                input type="checkbox" name=(VALUE) value=(value) checked[chosen.contains(&value.as_str())];
+                                (sheet.wording(&self.field, value))
+                            }
                         } }
                     }
                     button.button type="submit" { (frame.text(general::SHOW)) }
@@ -86,7 +98,7 @@ impl Picker {
 }
 
 /// Returns the parameters that draw a chart again, with a line or bar for each value of a column.
-fn parameters(sheet: &TableView, chart: &Chart, picked: &Field) -> Vec<(String, String)> {
+fn chart_parameters(sheet: &TableView, chart: &Chart, picked: &Field) -> Vec<(String, String)> {
     let how = match chart.operation {
         Operation::Sum => Some("sum"),
         Operation::Mean => Some("mean"),
@@ -108,11 +120,11 @@ fn parameters(sheet: &TableView, chart: &Chart, picked: &Field) -> Vec<(String, 
         return choices.collect();
     };
 
-    let fixed =
+    let fixed_values =
         chart.only.iter().filter(|(key, _)| key != picked.key() && spec.only.contains_key(key));
-    let fixed =
-        fixed.filter_map(|(key, value)| Some((equal_to(sheet.table.field(key)?), value.clone())));
-    choices.chain(fixed).collect()
+    let fixed_values = fixed_values
+        .filter_map(|(key, value)| Some((equal_to(sheet.table.field(key)?), value.clone())));
+    choices.chain(fixed_values).collect()
 }
 
 /// A submitted list.
@@ -123,26 +135,31 @@ pub(crate) struct Picked {
 
 impl Picked {
     /// Removes the form's parameters from a query. Returns `None` if it was not submitted.
-    pub(crate) fn take(question: &mut TableRequest) -> Option<Self> {
-        let column = question.take(COLUMN)?;
+    pub(crate) fn take(table_request: &mut TableRequest) -> Option<Self> {
+        let column = table_request.take(COLUMN)?;
         Some(Self {
             column,
-            values: question.rest.extract_if(.., |it| it.0 == VALUE).map(|it| it.1).collect(),
+            values: table_request
+                .rest
+                .extract_if(.., |(name, _)| name == VALUE)
+                .map(|(_, value)| value)
+                .collect(),
         })
     }
 
     /// Returns the URL of the result.
     pub(crate) fn location(&self, frame: &Frame, sheet: &TableView) -> String {
-        let between =
+        let separator =
             if self.values.iter().any(|value| value.contains(',')) { BETWEEN } else { ',' };
-        let name = sheet.table.field(&self.column).and_then(|field| match self.values.len() {
-            0 => None,
-            1 => Some(equal_to(field)),
-            _ => Some(format!("{}__in", field.key())),
-        });
+        let filter_name =
+            sheet.table.field(&self.column).and_then(|field| match self.values.len() {
+                0 => None,
+                1 => Some(equal_to(field)),
+                _ => Some(format!("{}__in", field.key())),
+            });
 
-        let values = self.values.join(&between.to_string());
-        let filter = name.as_deref().map(|name| (name, values.as_str()));
-        format!("{}#result", sheet.link(frame, |_, _| true, filter))
+        let values = self.values.join(&separator.to_string());
+        let filter = filter_name.as_deref().map(|filter_name| (filter_name, values.as_str()));
+        format!("{}#result", sheet.link_with(frame, filter))
     }
 }

@@ -4,8 +4,8 @@
 //! - A figure is drawn from all matching rows of the table, or not at all.
 //! - Its warnings are those of the answer to its request.
 
-use dela_core::tables::{DefaultChart, TableError};
-use dela_tables::schema::{ChartChoice, Summing};
+use dela_core::tables::{DefaultChart, OpenTable, TableError};
+use dela_tables::schema::{ChartChoice, ChartSpec, Summing};
 use dela_tables::specification::columns::PUBLISHER;
 use dela_tables::{
     Aggregate, BETWEEN, Chart, Comparison, Field, Filter, Function, GroupBy, How, Kind, Period,
@@ -71,7 +71,7 @@ impl Picture {
         sheet: &TableView,
         listing: &Listing,
         state: MapState,
-        default: DefaultChart,
+        default_chart: DefaultChart,
         purpose: Purpose,
     ) -> Result<Self, TableError> {
         let mut picture = Self::empty(state);
@@ -95,7 +95,7 @@ impl Picture {
             } else {
                 let query = sheet.charted(&request.query);
                 let rows = sheet.table.matching_rows(&query)?;
-                picture.choose_chart(sheet, listing, &rows, default, purpose)?;
+                picture.choose_chart(sheet, listing, &rows, default_chart, purpose)?;
                 picture.add_chart(sheet, listing, &query, &rows)?;
             }
         }
@@ -133,7 +133,11 @@ impl Picture {
         let Some(table) = CrossTable::new(sheet, listing)? else { return Ok(()) };
         self.views.insert(0, View::Cross);
         let is_default = purpose == Purpose::Page && listing.after == 0;
-        if sheet.chart.view().map_or(is_default, |view| view == View::Cross) {
+        let is_shown = match sheet.chart.view() {
+            Some(chosen) => chosen == View::Cross,
+            None => is_default,
+        };
+        if is_shown {
             self.figures = vec![Figure::Cross(table.into())];
         }
         Ok(())
@@ -150,14 +154,14 @@ impl Picture {
         listing: &Listing,
     ) -> Result<(), TableError> {
         let Query { filters, search, .. } = listing.request.query.clone();
-        let columns = sheet.table.locator()?.map_or_default(|it| it.column_keys());
+        let columns = sheet.table.locator()?.map_or_default(|locator| locator.column_keys());
         let request = Request::from(Query { filters, search, columns, ..Query::default() });
         self.warnings = Listing::of(sheet, request)?.all_warnings();
         Ok(())
     }
 
     /// Runs the request of a chart. The answer gives its warnings, and shows which periods are zero.
-    fn answer(
+    fn check_chart(
         &mut self,
         sheet: &TableView,
         listing: &Listing,
@@ -176,7 +180,7 @@ impl Picture {
         self.warnings.retain(|warning| {
             let depends_on_plan = warning.is(WarningCode::SumNotAllowed)
                 || (warning.is(WarningCode::IncludesTotals) && chart.rows_without_label > 0);
-            !depends_on_plan || chart.warnings.iter().any(|own| own.code == warning.code)
+            !depends_on_plan || chart.warnings.iter().any(|planned| planned.code == warning.code)
         });
 
         if let Some(aggregate) = request.aggregates.first() {
@@ -189,13 +193,13 @@ impl Picture {
         Ok(())
     }
 
-    fn add(&mut self, figure: Option<Figure>) {
+    fn add_figure(&mut self, figure: Option<Figure>) {
         self.views.extend(figure.as_ref().map(Figure::view));
         self.figures.extend(figure);
     }
 
     fn add_groups(&mut self, sheet: &TableView, listing: &Listing) {
-        self.add(
+        self.add_figure(
             listing.chart.as_ref().and_then(|it| it.caption(sheet.language)).map(Figure::from),
         );
     }
@@ -206,10 +210,10 @@ impl Picture {
         {
             data.selection = selection(sheet.language, &[], Some(&sheet.labelled_query(request)));
             if let Some(row) = data.card_row() {
-                data.card = card(sheet, row)?;
+                data.card = place_card(sheet, row)?;
             }
             self.has_places = true;
-            self.add(Some(Figure::Map(data.into())));
+            self.add_figure(Some(Figure::Map(data.into())));
         }
         Ok(())
     }
@@ -236,7 +240,11 @@ impl Picture {
             return Ok(());
         }
         // For a large result, the chart is only offered until the reader asks for it.
-        if sheet.chart.view().map_or(rows > UNASKED_ROWS_MAX, |view| view != View::Chart) {
+        let is_only_offered = match sheet.chart.view() {
+            Some(chosen) => chosen != View::Chart,
+            None => rows > UNASKED_ROWS_MAX,
+        };
+        if is_only_offered {
             self.views.push(View::Chart);
             return Ok(());
         }
@@ -259,12 +267,12 @@ impl Picture {
         sheet: &TableView,
         listing: &Listing,
         rows: &RowSet,
-        default: DefaultChart,
+        default_chart: DefaultChart,
         purpose: Purpose,
     ) -> Result<(), QueryError> {
         let table = &sheet.table;
         let wish = sheet.chart.wish();
-        let choice = &table.schema().chart;
+        let publishers_choice = &table.schema().chart;
         let is_wanted = match sheet.chart.view() {
             Some(View::Chart) => true,
             Some(View::Table | View::Cross) => false,
@@ -273,7 +281,7 @@ impl Picture {
         };
         let is_affordable = is_wanted || table.is_small();
 
-        self.chart = match default {
+        self.chart = match default_chart {
             DefaultChart::Unknown => table.chart(rows, &wish)?,
             DefaultChart::Known(chart) => chart.map(|boxed| *boxed),
         };
@@ -282,46 +290,64 @@ impl Picture {
             self.chart.take_if(|chart| chart.measure.is_none());
         }
 
-        let is_open = wish == Wish::default();
-        // A citation spells out the default chart, which has its title while it is still the default.
-        if !is_open
-            && sheet.question.citation().is_some()
-            && table.schema().chart_title.is_some()
+        let reader_has_chosen = wish != Wish::default();
+        if reader_has_chosen && sheet.table_request.citation().is_some() {
+            self.restore_default_title(table, rows)?;
+        }
+        let allows_chart = reader_has_chosen || *publishers_choice != ChartChoice::None;
+        if is_affordable && allows_chart {
+            self.follow_sort(sheet, &listing.request, rows)?;
+        }
+        if reader_has_chosen || matches!(publishers_choice, ChartChoice::Chosen(_)) {
+            return Ok(());
+        }
+
+        let is_automatic = *publishers_choice == ChartChoice::Automatic;
+        let needs_offer = self.chart.is_none() && is_wanted && is_automatic;
+        let shows_offers = purpose == Purpose::Page && is_affordable && listing.after == 0;
+        if needs_offer || shows_offers {
+            self.offers = table.chart_offers(rows)?;
+        }
+        if needs_offer {
+            self.take_first_offer(table, rows)?;
+        }
+
+        self.offers
+            .retain(|offer| self.chart.as_ref().is_none_or(|shown| shown.series != offer.series));
+        if self.chart.is_none() && !is_affordable && is_automatic {
+            let has_measure = sheet.fields().any(|field| field.role() == Role::Measure);
+            if has_measure {
+                self.views.push(View::Chart);
+            }
+        }
+        Ok(())
+    }
+
+    /// A citation spells out the default chart, which has its title while it is still the default.
+    fn restore_default_title(
+        &mut self,
+        table: &OpenTable,
+        rows: &RowSet,
+    ) -> Result<(), QueryError> {
+        if table.schema().chart_title.is_some()
             && let Some(chart) = &mut self.chart
             && let Some(default) = table.chart(rows, &Wish::default())?
             && default.series == chart.series
         {
             chart.title = default.title;
         }
-        if is_affordable && !(is_open && *choice == ChartChoice::None) {
-            self.follow_sort(sheet, &listing.request, rows)?;
-        }
-        if !is_open || matches!(choice, ChartChoice::Chosen(_)) {
-            return Ok(());
-        }
+        Ok(())
+    }
 
-        let needs_offer = self.chart.is_none() && is_wanted && *choice == ChartChoice::Automatic;
-        if needs_offer || (purpose == Purpose::Page && is_affordable && listing.after == 0) {
-            self.offers = table.chart_offers(rows)?;
-        }
-        if needs_offer {
-            self.chart = if self.offers.is_empty() {
-                table.any_chart(rows)?
-            } else {
-                Some(self.offers.remove(0))
-            };
-            if let Some(chart) = &mut self.chart {
-                chart.is_automatic = true;
-            }
-        }
-
-        self.offers
-            .retain(|offer| self.chart.as_ref().is_none_or(|shown| shown.series != offer.series));
-        if self.chart.is_none() && !is_affordable && *choice == ChartChoice::Automatic {
-            let has_measure = sheet.fields().any(|field| field.role() == Role::Measure);
-            if has_measure {
-                self.views.push(View::Chart);
-            }
+    /// Shows the first offered chart, or any chart if there are no offers.
+    fn take_first_offer(&mut self, table: &OpenTable, rows: &RowSet) -> Result<(), QueryError> {
+        self.chart = if self.offers.is_empty() {
+            table.any_chart(rows)?
+        } else {
+            Some(self.offers.remove(0))
+        };
+        if let Some(chart) = &mut self.chart {
+            chart.is_automatic = true;
         }
         Ok(())
     }
@@ -335,23 +361,24 @@ impl Picture {
     ) -> Result<(), QueryError> {
         let Some((name, descends)) = &request.query.sort else { return Ok(()) };
         let wish = sheet.chart.wish();
-        let measure = sheet.table.field(name).filter(|field| field.role() == Role::Measure);
-        let Some(key) =
-            measure.map(Field::key).filter(|key| wish.measure.is_none_or(|wished| wished == *key))
-        else {
+        let Some(sorted_field) = sheet.table.field(name) else { return Ok(()) };
+        let key = sorted_field.key();
+        let wants_other_measure = wish.measure.is_some_and(|wished| wished != key);
+        if sorted_field.role() != Role::Measure || wants_other_measure {
             return Ok(());
-        };
+        }
 
-        let shown = self.chart.as_ref();
-        let is_already_drawn = shown.is_some_and(|chart| {
+        let current_chart = self.chart.as_ref();
+        let is_already_drawn = current_chart.is_some_and(|chart| {
             chart.measure.as_deref() == Some(key) && (chart.step.is_some() || *descends)
         });
         if is_already_drawn {
             return Ok(());
         }
 
-        let bars = shown.filter(|chart| chart.step.is_none()).map(|chart| chart.along.as_str());
-        let ranking = Wish { measure: Some(key), along: wish.along.or(bars), ..wish };
+        let bar_axis =
+            current_chart.filter(|chart| chart.step.is_none()).map(|chart| chart.along.as_str());
+        let ranking = Wish { measure: Some(key), along: wish.along.or(bar_axis), ..wish };
         if let Some(chart) = sheet.table.sorted_chart(rows, &ranking, *descends)? {
             self.chart = Some(chart);
         }
@@ -396,25 +423,27 @@ impl Picture {
         query: &Query,
         rows: &RowSet,
     ) -> Result<Option<Ranking>, TableError> {
-        let is_cut = |chart: &&Chart| {
+        let has_only_largest_bars = |chart: &&Chart| {
             chart.step.is_none() && !chart.is_ascending && chart.labels.len() < chart.found
         };
-        let (Some(home), Some(chart)) = (sheet.home, self.chart.as_ref().filter(is_cut)) else {
+        let (Some(home), Some(chart)) =
+            (sheet.home, self.chart.as_ref().filter(has_only_largest_bars))
+        else {
             return Ok(None);
         };
         if municipal_column(sheet)? != Some(&chart.along) {
             return Ok(None);
         }
-        let Some(mut all) = sheet.table.ranking(rows, &chart.spec())? else { return Ok(None) };
-        all.title.clone_from(&chart.title);
-        all.is_automatic = chart.is_automatic;
+        let Some(mut all_bars) = sheet.table.ranking(rows, &chart.spec())? else { return Ok(None) };
+        all_bars.title.clone_from(&chart.title);
+        all_bars.is_automatic = chart.is_automatic;
 
-        let labels: Vec<&str> = all.labels.iter().map(String::as_str).collect();
-        let own = home.among(&all.along, &labels);
-        let Some(place) = labels.iter().position(|label| Some(*label) == own) else {
+        let labels: Vec<&str> = all_bars.labels.iter().map(String::as_str).collect();
+        let home_label = home.among(&all_bars.along, &labels);
+        let Some(place) = labels.iter().position(|label| Some(*label) == home_label) else {
             return Ok(None);
         };
-        let mut ranking = self.ranking(sheet, all, query)?;
+        let mut ranking = self.ranking(sheet, all_bars, query)?;
         if let Some(bar) = ranking.bars.get_mut(place) {
             bar.is_home = true;
         }
@@ -439,15 +468,16 @@ impl Picture {
                 chart = with_home;
                 has_home_line = true;
             }
-            self.answer(sheet, listing, &mut chart)?;
+            self.check_chart(sheet, listing, &mut chart)?;
             self.chart = Some(chart);
         }
 
         if table.outline().is_whole() && (rows.count() > 1 || self.chart.is_some()) {
             self.columns = table.chart_columns();
         }
-        self.add(self.figure(sheet, query, rows, has_home_line)?);
+        self.add_figure(self.figure(sheet, query, rows, has_home_line)?);
         if wish != Wish::default() || matches!(table.schema().chart, ChartChoice::Chosen(_)) {
+            // A chart that somebody has chosen goes before the map.
             self.figures.reverse();
             self.views.reverse();
         }
@@ -463,14 +493,18 @@ impl Picture {
         };
 
         let municipal = municipal_column(sheet)?;
-        let shown = if chart.step.is_some() {
+        let charted_column = if chart.step.is_some() {
             chart.by.as_deref().or(wish.by)
         } else {
             Some(&*chart.along)
         };
-        let others = sheet.fields().filter(|field| field.role() == Role::Category).map(Field::key);
-        self.picker =
-            Picker::new(sheet, shown.into_iter().chain(municipal).chain(others), Some(chart))?;
+        let category_columns =
+            sheet.fields().filter(|field| field.role() == Role::Category).map(Field::key);
+        self.picker = Picker::new(
+            sheet,
+            charted_column.into_iter().chain(municipal).chain(category_columns),
+            Some(chart),
+        )?;
 
         if self.has_places {
             return Ok(());
@@ -478,18 +512,32 @@ impl Picture {
         let Some(key) = municipal else { return Ok(()) };
         self.views.push(View::Map);
         if sheet.chart.view() == Some(View::Map) {
-            let mut spec = chart.spec();
-            key.clone_into(&mut spec.along);
-            spec.by = None;
-            // A column that only repeats the municipalities, as their codes do, is not fixed either.
-            let count = |name: &str| table.field(name).map(Field::distinct);
-            spec.only.retain(|name, _| count(name) != count(key));
-            if let Some(mut bars) = table.ranking(rows, &spec)? {
-                self.answer(sheet, listing, &mut bars)?;
-                let map = MapData::of_regions(self.ranking(sheet, bars, query)?, &self.state);
-                let map = map.map(|map| map.selected(sheet.filters_by(key)));
-                self.figures.extend(map.map(|data| Figure::Map(data.into())));
-            }
+            self.add_municipal_map(sheet, listing, query, rows, chart.spec(), key)?;
+        }
+        Ok(())
+    }
+
+    /// Adds a map of the values of a chart, by the column with municipalities.
+    fn add_municipal_map(
+        &mut self,
+        sheet: &TableView,
+        listing: &Listing,
+        query: &Query,
+        rows: &RowSet,
+        mut spec: ChartSpec,
+        municipal_key: &str,
+    ) -> Result<(), TableError> {
+        municipal_key.clone_into(&mut spec.along);
+        spec.by = None;
+        // A column that only repeats the municipalities, as their codes do, is not fixed either.
+        let distinct_values = |name: &str| sheet.table.field(name).map(Field::distinct);
+        spec.only.retain(|name, _| distinct_values(name) != distinct_values(municipal_key));
+
+        let Some(mut bars) = sheet.table.ranking(rows, &spec)? else { return Ok(()) };
+        self.check_chart(sheet, listing, &mut bars)?;
+        if let Some(map) = MapData::of_regions(self.ranking(sheet, bars, query)?, &self.state) {
+            let map = map.selected(sheet.filters_by(municipal_key));
+            self.figures.push(Figure::Map(map.into()));
         }
         Ok(())
     }
@@ -525,10 +573,12 @@ fn with_home_line(
     chart: &Chart,
     query: &Query,
 ) -> Result<Option<Chart>, QueryError> {
-    let by = chart.by.as_deref().and_then(|by| sheet.table.field(by));
-    let by =
-        by.filter(|by| chart.found > chart.series.len() && by.distinct() <= picker::VALUES_MAX);
-    let (Some(home), Some(by)) = (sheet.home, by) else { return Ok(None) };
+    let line_column = chart.by.as_deref().and_then(|key| sheet.table.field(key));
+    let (Some(home), Some(by)) = (sheet.home, line_column) else { return Ok(None) };
+    let has_all_lines = chart.found <= chart.series.len();
+    if has_all_lines || by.distinct() > picker::VALUES_MAX {
+        return Ok(None);
+    }
     let values = sheet.table.values(by.key(), picker::VALUES_MAX)?;
     let values: Vec<&str> = values.iter().map(String::as_str).collect();
 
@@ -548,13 +598,13 @@ fn with_home_line(
 }
 
 /// Reads the titles and the values of a row for its card on the map, without its coordinates.
-fn card(sheet: &TableView, row: u32) -> Result<Vec<(String, String)>, TableError> {
-    let position = sheet.table.locator()?.map_or_default(|locator| locator.column_keys());
+fn place_card(sheet: &TableView, row: u32) -> Result<Vec<(String, String)>, TableError> {
+    let coordinate_keys = sheet.table.locator()?.map_or_default(|locator| locator.column_keys());
     let listing =
         Listing::of(sheet, Request::from(Query { after: row as usize, ..Query::default() }))?;
     let cells = listing.fields.iter().zip(listing.rows.first().into_iter().flatten());
     let shown = cells.filter(|(field, cell)| {
-        !cell.text.trim().is_empty() && position.iter().all(|key| key != field.key())
+        !cell.text.trim().is_empty() && coordinate_keys.iter().all(|key| key != field.key())
     });
     let values = shown.map(|(field, cell)| (sheet.title(field), opened::text(sheet, field, cell)));
     Ok(values.take(CARD_VALUES_MAX).collect())

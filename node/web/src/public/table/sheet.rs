@@ -17,7 +17,7 @@ use dela_tables::{Field, Filter, Kind, Query, Request, Unanswerable, is_grouping
 use maud::{Html, html};
 
 use super::snapshots::{PERIOD, Snapshots};
-use super::{combined, cut};
+use super::{combined, truncate};
 use crate::components::aggregate;
 use crate::components::layout::Frame;
 use crate::components::visualisation::ChartOptions;
@@ -46,7 +46,7 @@ pub(crate) struct TableView {
     pub(crate) language: Language,
     pub(crate) table: OpenTable,
     /// The parameters, without the conditions and those of the chart.
-    pub(crate) question: TableRequest,
+    pub(crate) table_request: TableRequest,
     pub(crate) conditions: Conditions,
     pub(crate) chart: ChartOptions,
     /// Set if the table's parts are snapshots.
@@ -74,31 +74,56 @@ pub(crate) fn is_sort(name: &str) -> bool {
         || name.ends_with("__sort")
 }
 
+/// Turns the orders that the sort forms send into the parameters of a descending sort.
+fn apply_sort_orders(table_request: &mut TableRequest) {
+    for (order, sort) in [(ORDER, "_sort"), (THEN_ORDER, THEN_SORT)] {
+        if table_request.take(order).is_some_and(|order| order == "desc") {
+            for (name, _) in table_request.rest.iter_mut().filter(|(name, _)| name == sort) {
+                name.push_str("_desc");
+            }
+        }
+    }
+}
+
+/// Maps each parameter with numbers in the page's notation to its value in the file's notation.
+fn translate_numbers(
+    decimals: &Decimals,
+    table: &OpenTable,
+    table_request: &TableRequest,
+) -> ApiResult<BTreeMap<(String, String), String>> {
+    // Only the last search counts, and each one costs queries.
+    let last_search = table_request.non_empty_pairs().filter(|(name, _)| *name == "_search").last();
+    let others = table_request.non_empty_pairs().filter(|(name, _)| *name != "_search");
+
+    let mut translated = BTreeMap::new();
+    for (name, value) in others.chain(last_search) {
+        if let Some(translation) = decimals.translate(table, (name, value))? {
+            translated.insert((name.to_owned(), value.to_owned()), translation);
+        }
+    }
+    Ok(translated)
+}
+
 impl TableView {
     pub(crate) fn new(
         path: String,
         table: OpenTable,
-        mut question: TableRequest,
+        mut table_request: TableRequest,
         language: Language,
     ) -> ApiResult<Self> {
-        for (order, sort) in [(ORDER, "_sort"), (THEN_ORDER, THEN_SORT)] {
-            if question.take(order).is_some_and(|order| order == "desc") {
-                for (name, _) in question.rest.iter_mut().filter(|(name, _)| name == sort) {
-                    name.push_str("_desc");
-                }
-            }
-        }
+        apply_sort_orders(&mut table_request);
 
-        let mut open_row = question.take(super::opened::OPEN).and_then(|row| row.parse().ok());
-        if question.take(super::PAGED_FROM).is_some_and(|pin| pin != super::paging_pin(&table)) {
+        let mut open_row = table_request.take(super::opened::OPEN).and_then(|row| row.parse().ok());
+        if table_request.take(super::PAGED_FROM).is_some_and(|pin| pin != super::paging_pin(&table))
+        {
             // The rows of the previous page are gone, so the visitor starts from the first page.
-            question.take("_after");
+            table_request.take("_after");
             open_row = None;
         }
 
-        let conditions = question.take_conditions(Some(&table))?;
+        let conditions = table_request.take_conditions(Some(&table))?;
         table.require(&conditions)?;
-        let mut chart = ChartOptions::take(&mut question);
+        let mut chart = ChartOptions::take(&mut table_request);
         let mut hidden = BTreeSet::new();
         if table.combined().is_some() {
             hidden = combined::hidden_columns(&table)?;
@@ -108,23 +133,14 @@ impl TableView {
         }
 
         let decimals = Decimals::of_table(language, &table)?;
-        // Only the last search counts, and each one costs queries.
-        let search = question.non_empty_pairs().filter(|(name, _)| *name == "_search").last();
-        let mut translated = BTreeMap::new();
-        for (name, value) in
-            question.non_empty_pairs().filter(|(name, _)| *name != "_search").chain(search)
-        {
-            if let Some(translation) = decimals.translate(&table, (name, value))? {
-                translated.insert((name.to_owned(), value.to_owned()), translation);
-            }
-        }
+        let translated = translate_numbers(&decimals, &table, &table_request)?;
         Ok(Self {
-            snapshots: Snapshots::new(&table, &question)?,
+            snapshots: Snapshots::new(&table, &table_request)?,
             path,
             hidden,
             language,
             table,
-            question,
+            table_request,
             conditions,
             chart,
             decimals,
@@ -138,25 +154,25 @@ impl TableView {
     /// Makes the sheet of a dataset's table. It reads the disk.
     pub(crate) fn of_dataset(
         table: OpenTable,
-        question: TableRequest,
+        table_request: TableRequest,
         language: Language,
     ) -> ApiResult<Self> {
         let path = table.dataset().map(|id| format!("/dataset/{id}/table"));
-        Self::new(path.unwrap_or_default(), table, question, language)
+        Self::new(path.unwrap_or_default(), table, table_request, language)
     }
 
     /// Makes the sheet of a combined table, for the page at `path`. It reads the disk.
     pub(crate) fn of_combined(
         source: Arc<CombinedTable>,
         path: String,
-        mut question: TableRequest,
+        mut table_request: TableRequest,
         language: Language,
     ) -> ApiResult<Self> {
         // It has no files or editions of its own.
-        question.file = None;
-        question.table = None;
-        question.rest.retain(|(name, _)| name != "_edition");
-        Self::new(path, source.into(), question, language)
+        table_request.file = None;
+        table_request.table = None;
+        table_request.rest.retain(|(name, _)| name != "_edition");
+        Self::new(path, source.into(), table_request, language)
     }
 
     /// Returns the combined table, if it is one.
@@ -183,14 +199,14 @@ impl TableView {
 
     /// Returns a column's title, or else its key.
     pub(crate) fn title(&self, field: &Field) -> String {
-        let added = match self.combined() {
+        let built_in_title = match self.combined() {
             Some(source) => combined::column_title(source, field.key()),
             None if self.table.is_merged() && field.key() == columns::FILE => Some(general::FILE),
             None => None,
         };
-        match added {
+        match built_in_title {
             Some(title) => title.text(self.language).to_owned(),
-            None => cut(field.column().title().unwrap_or(field.key())),
+            None => truncate(field.column().title().unwrap_or(field.key())),
         }
     }
 
@@ -237,18 +253,18 @@ impl TableView {
 
     /// Returns the parameters, without the empty fields that forms submit.
     pub(crate) fn non_empty_pairs(&self) -> impl Iterator<Item = (&str, &str)> {
-        self.question.non_empty_pairs()
+        self.table_request.non_empty_pairs()
     }
 
     /// Returns the parameters, with their numbers in the notation of the file, and with the shown
     /// snapshot as a filter.
-    fn queried(&self) -> impl Iterator<Item = (&str, &str)> {
-        let own = self.non_empty_pairs().filter(|(name, _)| !self.chooses_period(name));
-        let own = own.map(|(name, value)| {
+    fn query_pairs(&self) -> impl Iterator<Item = (&str, &str)> {
+        let pairs = self.non_empty_pairs().filter(|(name, _)| !self.chooses_period(name));
+        let pairs = pairs.map(|(name, value)| {
             let translated = self.translated.get(&(name.to_owned(), value.to_owned()));
             (name, translated.map_or(value, String::as_str))
         });
-        own.chain(self.snapshots.as_ref().and_then(Snapshots::filter))
+        pairs.chain(self.snapshots.as_ref().and_then(Snapshots::filter))
     }
 
     fn chooses_period(&self, name: &str) -> bool {
@@ -283,15 +299,16 @@ impl TableView {
     /// Parses the parameters.
     pub(crate) fn request(&self) -> Result<Request, Unanswerable> {
         // A parameter without a value may be an unknown aggregate.
-        let bare = self.question.rest.iter().filter(|(name, value)| {
-            value.is_empty()
-                && !self.chooses_period(name)
-                && !is_grouping_parameter(name)
-                && !name.ends_with("null")
-                && !name.ends_with("blank")
+        let without_value = self.table_request.rest.iter().filter(|(name, value)| {
+            let tests_for_blanks = name.ends_with("null") || name.ends_with("blank");
+            let is_known =
+                tests_for_blanks || self.chooses_period(name) || is_grouping_parameter(name);
+            value.is_empty() && !is_known
         });
-        let bare = bare.map(|(name, _)| (name.as_str(), ""));
-        self.table.request(self.queried().chain(bare).filter(|(name, _)| *name != "_edition"))
+        let without_value = without_value.map(|(name, _)| (name.as_str(), ""));
+        self.table.request(
+            self.query_pairs().chain(without_value).filter(|(name, _)| *name != "_edition"),
+        )
     }
 
     /// Returns whether a filter tests a column.
@@ -300,7 +317,7 @@ impl TableView {
     }
 
     /// Returns the value of a parameter, or an empty text.
-    pub(crate) fn given(&self, name: &str) -> &str {
+    pub(crate) fn parameter(&self, name: &str) -> &str {
         self.non_empty_pairs().find(|(one, _)| *one == name).map_or("", |(_, value)| value)
     }
 
@@ -324,11 +341,13 @@ impl TableView {
 
     /// Returns the parameters that every link keeps: those that choose the table among its dataset's, or
     /// its SQL query, and the conditions.
-    fn identity(&self) -> Vec<(String, String)> {
+    fn identifying_parameters(&self) -> Vec<(String, String)> {
         let mut pairs = self.table.sql().map_or_default(|sql| sql.query.parameters());
         if let Some(name) = self.table.link_name() {
             pairs.push(("_file".to_owned(), name.to_owned()));
-            pairs.extend(self.question.table.map(|index| ("_table".to_owned(), index.to_string())));
+            pairs.extend(
+                self.table_request.table.map(|index| ("_table".to_owned(), index.to_string())),
+            );
         }
 
         let Conditions { is_complete, is_strict, .. } = self.conditions;
@@ -350,6 +369,15 @@ impl TableView {
         self.link_to(&self.path, frame, is_kept, added)
     }
 
+    /// Returns the URL of this page with all its parameters, and `added`.
+    pub(crate) fn link_with<'a>(
+        &'a self,
+        frame: &Frame,
+        added: impl IntoIterator<Item = (&'a str, &'a str)>,
+    ) -> String {
+        self.link(frame, |_, _| true, added)
+    }
+
     /// Like [`Self::link`], for the table's page at `path`.
     pub(crate) fn link_to<'a>(
         &'a self,
@@ -359,18 +387,19 @@ impl TableView {
         added: impl IntoIterator<Item = (&'a str, &'a str)>,
     ) -> String {
         // The options of the comparison would be filters on another page.
-        let is_own =
+        let applies_at_path =
             |name: &str| path.starts_with(&self.path) || !matches!(name, "_as" | "_similar_to");
-        let kept =
-            self.non_empty_pairs().chain(self.chart.pairs().filter(|(name, _)| is_own(name)));
+        let kept = self
+            .non_empty_pairs()
+            .chain(self.chart.pairs().filter(|(name, _)| applies_at_path(name)));
         let kept = kept.filter(|(name, value)| *name != "_after" && is_kept(name, value));
 
-        let identity = self.identity();
+        let identity = self.identifying_parameters();
         let mut pairs = vec![("lang", frame.language.tag())];
         pairs.extend(identity.iter().map(|(name, value)| (name.as_str(), value.as_str())));
         let page = url::with_query(path, pairs);
-        let rest = url::query(kept.chain(added));
-        if rest.is_empty() { page } else { format!("{page}&{rest}") }
+        let query = url::query(kept.chain(added));
+        if query.is_empty() { page } else { format!("{page}&{query}") }
     }
 
     /// Returns the URL that cites the result, at a page of its dataset such as `table` or `embed`. The
@@ -383,13 +412,14 @@ impl TableView {
     ) -> Option<String> {
         let is_kept =
             |name: &str| name != EDITION && added.iter().all(|(replaced, _)| replaced != name);
-        let page_pairs = self.non_empty_pairs().chain(self.chart.pairs());
-        let mut query: Vec<_> = page_pairs.filter(|(name, _)| is_kept(name)).collect();
+        let own_pairs = self.non_empty_pairs().chain(self.chart.pairs());
+        let mut query: Vec<_> = own_pairs.filter(|(name, _)| is_kept(name)).collect();
         query.extend(added.iter().map(|(name, value)| (name.as_str(), value.as_str())));
         let (dataset, cited) = self.table.cite(query.iter().copied())?;
 
         let mut identity = Vec::from(cited.parameters());
-        identity.extend(self.identity().into_iter().filter(|(name, _)| name != "_file"));
+        identity
+            .extend(self.identifying_parameters().into_iter().filter(|(name, _)| name != "_file"));
         let identity = identity.iter().map(|(name, value)| (name.as_str(), value.as_str()));
         let pairs = [("lang", frame.language.tag())].into_iter().chain(identity).chain(query);
         Some(url::with_query(&format!("/dataset/{dataset}/{page}"), pairs))
@@ -404,7 +434,7 @@ impl TableView {
         let more = more.into_iter().filter(|(name, _)| *name != "_after");
         html! {
             input type="hidden" name="lang" value=(frame.language.tag());
-            @for (name, value) in self.identity() { input type="hidden" name=(name) value=(value); }
+            @for (name, value) in self.identifying_parameters() { input type="hidden" name=(name) value=(value); }
             @if self.has_streets { input type="hidden" name=(STREETS.0) value=(STREETS.1); }
             @for (name, value) in more { input type="hidden" name=(name) value=(value); }
         }
@@ -417,10 +447,10 @@ impl TableView {
         options: &[(&str, &str)],
         extent: Extent,
     ) -> String {
-        let identity = self.identity();
+        let identity = self.identifying_parameters();
         let mut pairs: Vec<(&str, &str)> =
             identity.iter().map(|(name, value)| (name.as_str(), value.as_str())).collect();
-        pairs.extend(self.queried().filter(|(name, _)| !PAGING.contains(name)));
+        pairs.extend(self.query_pairs().filter(|(name, _)| !PAGING.contains(name)));
         pairs.extend(options.iter().copied());
 
         let rows = match (self.table.dataset(), self.combined()) {

@@ -41,23 +41,23 @@ impl Snapshots {
     /// Returns `None` unless the table's parts are snapshots. It reads the disk.
     pub(super) fn new(
         table: &OpenTable,
-        question: &TableRequest,
+        table_request: &TableRequest,
     ) -> Result<Option<Self>, QueryError> {
         let Some(field) = table.snapshot_column() else { return Ok(None) };
-        let (given, others): (Vec<_>, Vec<_>) =
-            question.rest.iter().partition(|(name, _)| name == PERIOD);
+        let (period_parameters, others): (Vec<_>, Vec<_>) =
+            table_request.rest.iter().partition(|(name, _)| name == PERIOD);
 
         // A query that filters or groups by period or by file is not limited to the latest period.
-        let names_periods = |column: &str| {
-            table.field(column).is_some_and(|own| [field.key(), FILE].contains(&own.key()))
+        let is_period_or_file = |column: &str| {
+            table.field(column).is_some_and(|named| [field.key(), FILE].contains(&named.key()))
         };
         let uses_periods = |(name, value): &&(String, String)| {
             table.request([(name.as_str(), value.as_str())]).is_ok_and(|request: Request| {
-                request.query.filters.iter().any(|filter| names_periods(&filter.column))
-                    || request.groups.iter().any(|group| names_periods(&group.column))
+                request.query.filters.iter().any(|filter| is_period_or_file(&filter.column))
+                    || request.groups.iter().any(|group| is_period_or_file(&group.column))
             })
         };
-        let shown = match given.last().map(|(_, period)| period.as_str()) {
+        let shown = match period_parameters.last().map(|(_, period)| period.as_str()) {
             Some(ALL) => Shown::All,
             Some(period) if !period.is_empty() => Shown::Chosen(period.to_owned()),
             _ if others.iter().any(uses_periods) => Shown::Queried,
@@ -88,12 +88,12 @@ impl Snapshots {
     /// other chart takes the latest by itself. `along` is the axis that the reader has chosen.
     pub(super) fn widen(&self, query: &mut Query, along: Option<&str>) {
         if self.shown == Shown::Latest || along == Some(&self.column) {
-            let is_own = |filter: &Filter| {
+            let selects_shown_period = |filter: &Filter| {
                 filter.column == self.column
                     && filter.comparison == Comparison::Exact
                     && Some(filter.value.as_str()) == self.period()
             };
-            query.filters.retain(|filter| !is_own(filter));
+            query.filters.retain(|filter| !selects_shown_period(filter));
         }
     }
 
@@ -105,7 +105,7 @@ impl Snapshots {
             name == PERIOD || (names_column && !sheet.is_grouping(name))
         };
         let kept = sheet.non_empty_pairs().filter(|(name, _)| !is_replaced(name));
-        let selected = self.period().unwrap_or(sheet.given(&self.parameter));
+        let selected = self.period().unwrap_or(sheet.parameter(&self.parameter));
 
         html! {
             form.periods method="get" action=(action) {
@@ -114,7 +114,7 @@ impl Snapshots {
                     (frame.text(msg::SNAPSHOTS)) " "
                     @match &self.shown {
                         Shown::Latest => { (frame.text(msg::LATEST_SHOWN)) " " strong { (selected) } "." }
-                        Shown::Chosen(period) => { (frame.text(msg::ONLY)) " " strong { (super::cut(period)) } "." }
+                        Shown::Chosen(period) => { (frame.text(msg::ONLY)) " " strong { (super::truncate(period)) } "." }
                         Shown::All => { (frame.text(msg::ALL_SHOWN)) }
                         Shown::Queried => {}
                     }

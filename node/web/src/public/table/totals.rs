@@ -45,11 +45,11 @@ struct Spelling {
 
 impl Spelling {
     fn show(&self, frame: &Frame, sheet: &TableView) -> Html {
-        let exact = [self.column.clone(), format!("{}__exact", self.column)];
+        let exact_filters = [self.column.clone(), format!("{}__exact", self.column)];
         let (name, pattern) = &self.any_case;
         let link = sheet.link(
             frame,
-            |parameter, _| exact.iter().all(|replaced| replaced != parameter),
+            |parameter, _| exact_filters.iter().all(|replaced| replaced != parameter),
             [(&**name, &**pattern)],
         );
         html! { p.rests #spellings {
@@ -63,16 +63,17 @@ impl Spelling {
 /// Counts the rows that a filter on a name misses only because of their letter case.
 fn other_spelling(sheet: &TableView, sums: &Listing) -> Result<Option<Spelling>, TableError> {
     let Query { mut filters, search, .. } = sums.request.query.clone();
-    let is_name = |filter: &&mut Filter| {
+    let is_exact_text_filter = |filter: &&mut Filter| {
         let field = sheet.table.field(&filter.column);
         filter.comparison == Comparison::Exact
             && field.is_some_and(|field| field.column().kind() == Kind::Text)
     };
-    let Some(filter) = filters.iter_mut().rfind(is_name) else { return Ok(None) };
+    let Some(filter) = filters.iter_mut().rfind(is_exact_text_filter) else { return Ok(None) };
     let column = filter.column.clone();
     let Some(any_case) = Drill::of_any_case(&column, &filter.value).selecting.pop() else {
         return Ok(None);
     };
+    // The same query is run with that filter in any letter case.
     filter.comparison = Comparison::Matches;
     let (_, pattern) = &any_case;
     filter.value.clone_from(pattern);
@@ -80,14 +81,17 @@ fn other_spelling(sheet: &TableView, sums: &Listing) -> Result<Option<Spelling>,
     let mut request = Request::from(Query { filters, search, ..Query::default() });
     request.aggregates.extend(sums.request.aggregates.first().cloned());
     // A very long name is refused as a pattern.
-    let Ok(all) = keep_refusal(Listing::of(sheet, request))? else { return Ok(None) };
-    let rows = all.matching_rows.saturating_sub(sums.matching_rows);
+    let Ok(all_spellings) = keep_refusal(Listing::of(sheet, request))? else { return Ok(None) };
+    let rows = all_spellings.matching_rows.saturating_sub(sums.matching_rows);
     if rows == 0 {
         return Ok(None);
     }
 
-    let cell = all.fields.first().zip(all.rows.first().and_then(|row| row.first()));
-    let sum = cell.and_then(|(field, cell)| cells::aggregate_text(sheet, field, &cell.text));
+    let (Some(field), Some(row)) = (all_spellings.fields.first(), all_spellings.rows.first())
+    else {
+        return Ok(None);
+    };
+    let sum = row.first().and_then(|cell| cells::aggregate_text(sheet, field, &cell.text));
     Ok(sum.map(|sum| Spelling { column, rows, sum, any_case }))
 }
 
@@ -166,7 +170,7 @@ impl Totals {
     pub(super) fn show(&self, frame: &Frame, sheet: &TableView, matching_rows: usize) -> Html {
         let figures = self.cells.iter().filter_map(|(field, cell)| {
             // The line itself states the number of rows.
-            let computed = field.aggregate().filter(|one| !one.column.is_empty())?;
+            let computed = field.aggregate().filter(|aggregate| !aggregate.column.is_empty())?;
             let name = aggregate::name(frame.language, &sheet.table, computed);
             Some((name, cells::aggregate_text(sheet, field, cell)?, field.column().unit()))
         });

@@ -16,7 +16,7 @@ pub(super) struct Number<'a> {
     /// The sign and the currency.
     prefix: &'a str,
     /// The digits before the decimal mark.
-    whole: String,
+    integer_digits: String,
     is_grouped: bool,
     decimals: Option<&'a str>,
     /// The number of zeros that are shown after the decimals.
@@ -53,14 +53,17 @@ impl<'a> Number<'a> {
     pub(super) fn parse(text: &'a str, mark: char) -> Option<Self> {
         let is_numeric = |c: char| c.is_ascii_digit() || c == '.' || c == ',';
         let text = text.trim();
-        let (prefix, rest) = text.split_at_checked(text.find(is_numeric)?)?;
-        let run = rest.split(|c| !is_numeric(c) && !GROUP_MARKS.contains(&c)).next()?;
-        let end = run.rfind(|c: char| c.is_ascii_digit())? + 1;
-        let (number, suffix) = rest.split_at_checked(end)?;
+        let (prefix, from_number) = text.split_at_checked(text.find(is_numeric)?)?;
+        let numeric_run =
+            from_number.split(|c| !is_numeric(c) && !GROUP_MARKS.contains(&c)).next()?;
+        let end = numeric_run.rfind(|c: char| c.is_ascii_digit())? + 1;
+        let (number, suffix) = from_number.split_at_checked(end)?;
 
-        let (whole, decimals) =
-            number.split_once(mark).map_or((number, None), |(a, b)| (a, Some(b)));
-        let groups: Vec<&str> = whole.split(|c: char| !c.is_ascii_digit()).collect();
+        let (integer_digits, decimals) = match number.split_once(mark) {
+            Some((integer_digits, decimals)) => (integer_digits, Some(decimals)),
+            None => (number, None),
+        };
+        let groups: Vec<&str> = integer_digits.split(|c: char| !c.is_ascii_digit()).collect();
         let (first, others) = groups.split_first()?;
         let is_grouped = !others.is_empty();
         let has_thousands = (1..=3).contains(&first.len())
@@ -68,14 +71,14 @@ impl<'a> Number<'a> {
             && others.iter().all(|group| group.len() == 3);
 
         // A bound such as `<5` is not a value, and a date or a range has several numbers.
-        let is_single_value = !prefix.contains(['<', '>', '≤', '≥'])
-            && !suffix.starts_with([':', '/'])
-            && !suffix.strip_prefix(MINUS_SIGNS).is_some_and(|after| after.starts_with(is_numeric));
-        let is_valid =
-            is_single_value && (!is_grouped || has_thousands) && decimals.is_none_or(is_digits);
+        let is_bound = prefix.contains(['<', '>', '≤', '≥']);
+        let has_second_number = suffix.starts_with([':', '/'])
+            || suffix.strip_prefix(MINUS_SIGNS).is_some_and(|after| after.starts_with(is_numeric));
+        let is_well_formed = (!is_grouped || has_thousands) && decimals.is_none_or(is_digits);
+        let is_valid = is_well_formed && !is_bound && !has_second_number;
         is_valid.then(|| Self {
             prefix,
-            whole: groups.concat(),
+            integer_digits: groups.concat(),
             is_grouped,
             decimals,
             zeros: 0,
@@ -87,11 +90,10 @@ impl<'a> Number<'a> {
     pub(super) fn typed(text: &'a str, language: Language) -> Option<Self> {
         // Swedish pages never separate thousands with points, so a point is the file's own.
         let has_foreign_mark = language == Language::Swedish && text.contains('.');
-        Self::parse(text, language.decimal_mark()).filter(|number| {
-            !has_foreign_mark
-                && number.prefix.trim_start_matches(MINUS_SIGNS).is_empty()
-                && matches!(number.suffix.trim(), "" | "%")
-        })
+        let number = Self::parse(text, language.decimal_mark())?;
+        let has_unit = !number.prefix.trim_start_matches(MINUS_SIGNS).is_empty()
+            || !matches!(number.suffix.trim(), "" | "%");
+        if has_foreign_mark || has_unit { None } else { Some(number) }
     }
 
     pub(super) fn decimal_count(&self) -> usize {
@@ -99,7 +101,7 @@ impl<'a> Number<'a> {
     }
 
     /// Fills it with zeros to a number of decimals, unless it has an exponent.
-    pub(super) fn filled(self, decimals: usize) -> Self {
+    pub(super) fn padded_to(self, decimals: usize) -> Self {
         let has_exponent = self.suffix.starts_with(['e', 'E']);
         let zeros = if has_exponent { 0 } else { decimals.saturating_sub(self.decimal_count()) };
         Self { zeros, ..self }
@@ -108,19 +110,20 @@ impl<'a> Number<'a> {
     /// Formats it for display. Thousands stay separated if they were.
     pub(super) fn show(&self, language: Language, groups_thousands: bool) -> String {
         let separator = language.thousands_separator();
-        let is_grouped = (groups_thousands || self.is_grouped) && !self.whole.starts_with('0');
+        let is_grouped =
+            (groups_thousands || self.is_grouped) && !self.integer_digits.starts_with('0');
         self.with_marks("−", is_grouped.then_some(separator), language.decimal_mark())
     }
 
     /// Writes it for a query on a column with this decimal mark.
-    pub(super) fn write(&self, mark: char) -> String {
+    pub(super) fn to_query_value(&self, mark: char) -> String {
         self.with_marks("-", None, mark)
     }
 
     fn with_marks(&self, minus: &str, separator: Option<char>, mark: char) -> String {
         let mut text = self.prefix.replace(MINUS_SIGNS, minus);
-        for (index, digit) in self.whole.chars().enumerate() {
-            if index > 0 && (self.whole.len() - index).is_multiple_of(3) {
+        for (index, digit) in self.integer_digits.chars().enumerate() {
+            if index > 0 && (self.integer_digits.len() - index).is_multiple_of(3) {
                 text.extend(separator);
             }
             text.push(digit);
@@ -190,8 +193,14 @@ mod tests {
 
     #[test]
     fn a_typed_number_is_written_for_the_column() {
-        assert_eq!(Number::typed("−1 234,5", Language::Swedish).unwrap().write('.'), "-1234.5");
-        assert_eq!(Number::typed("1,234.5", Language::English).unwrap().write(','), "1234,5");
+        assert_eq!(
+            Number::typed("−1 234,5", Language::Swedish).unwrap().to_query_value('.'),
+            "-1234.5"
+        );
+        assert_eq!(
+            Number::typed("1,234.5", Language::English).unwrap().to_query_value(','),
+            "1234,5"
+        );
         for other in ["1.250", "A-061", "5kr"] {
             assert!(Number::typed(other, Language::Swedish).is_none(), "{other}");
         }

@@ -15,21 +15,25 @@ use crate::components::visualisation::{Figure, View};
 use crate::i18n::{picture::RESTS_ON, specification as msg};
 use crate::public::dataset::files::rows;
 use crate::public::dataset::reading;
-use crate::public::table::cut;
 use crate::public::table::picker::Picker;
 use crate::public::table::picture::Picture;
+use crate::public::table::truncate;
 
 impl super::View<'_> {
     pub(super) fn title(&self) -> String {
         if self.relation.method.compared_as == ComparedAs::Total {
             format!(
                 "{} {} {}",
-                self.measured(),
+                self.measure_name(),
                 self.frame.text(msg::PER),
                 self.sheet.label(PUBLISHER).to_lowercase()
             )
         } else {
-            format!("{}: {}", self.measured(), self.frame.text(self.relation.name()).to_lowercase())
+            format!(
+                "{}: {}",
+                self.measure_name(),
+                self.frame.text(self.relation.name()).to_lowercase()
+            )
         }
     }
 
@@ -54,21 +58,21 @@ impl super::View<'_> {
     }
 
     /// Returns the publisher that is the municipality whose site this is.
-    fn home(&self) -> Option<&str> {
+    fn home_publisher(&self) -> Option<&str> {
         let home = self.sheet.home?;
-        let mut organisations = self.source.organisations().into_iter();
-        let found =
-            organisations.find(|(_, own)| own.municipal_code().is_some_and(|it| home.has_code(it)));
-        found.map(|(name, _)| name)
+        let (name, _) = self.source.organisations().into_iter().find(|(_, organisation)| {
+            organisation.municipal_code().is_some_and(|code| home.has_code(code))
+        })?;
+        Some(name)
     }
 
     /// States the value of that publisher, if its bar may be out of sight.
     pub(super) fn home_line(&self) -> Html {
         let all = &self.figures.all;
         let has_hidden_bars = bars_shown(all.len()) < all.len();
-        let home = if has_hidden_bars { self.home() } else { None };
-        html! { @if let Some(own) = all.iter().find(|figure| Some(&*figure.publisher) == home) {
-            p.total #home { (cut(&own.publisher)) ": " strong { (self.text(own)) } }
+        let home = if has_hidden_bars { self.home_publisher() } else { None };
+        html! { @if let Some(home_figure) = all.iter().find(|figure| Some(&*figure.publisher) == home) {
+            p.total #home { (truncate(&home_figure.publisher)) ": " strong { (self.value_text(home_figure)) } }
         } }
     }
 
@@ -76,19 +80,20 @@ impl super::View<'_> {
         let Self { frame, figures, .. } = *self;
         let periods =
             figures.basis.periods.differ().then(|| frame.text(msg::PERIODS_DIFFER).to_owned());
-        let warnings = figures.basis.warnings.iter().map(|it| reading::message(frame, &it.message));
+        let warnings =
+            figures.basis.warnings.iter().map(|warning| reading::message(frame, &warning.message));
         periods.into_iter().chain(warnings).collect()
     }
 
     pub(super) fn picture(&self, state: MapState) -> Result<Picture, QueryError> {
         let Self { frame, sheet, figures, .. } = *self;
-        let has_periods = figures.basis.periods.differ();
-        let home = self.home();
+        let periods_differ = figures.basis.periods.differ();
+        let home = self.home_publisher();
         let bars = figures.all.iter().map(|figure| Bar {
-            label: cut(&figure.publisher),
+            label: truncate(&figure.publisher),
             value: figure.value,
-            text: self.text(figure),
-            note: self.notes(figure, has_periods).join(" · "),
+            text: self.value_text(figure),
+            note: self.bar_notes(figure, periods_differ).join(" · "),
             is_home: Some(&*figure.publisher) == home,
             ..Bar::default()
         });
@@ -109,13 +114,16 @@ impl super::View<'_> {
 
         let organisations = self.source.organisations().into_iter();
         let codes: BTreeMap<_, _> = organisations
-            .filter_map(|(name, organisation)| Some((cut(name), organisation.municipal_code()?)))
+            .filter_map(|(name, organisation)| {
+                Some((truncate(name), organisation.municipal_code()?))
+            })
             .collect();
         let locate = |label: &str| municipalities::of_label(codes.get(label)?);
-        let placed = ranking.bars.iter().filter(|bar| codes.contains_key(&bar.label)).count();
+        let municipal_bars =
+            ranking.bars.iter().filter(|bar| codes.contains_key(&bar.label)).count();
         // A map is offered if at least two of the publishers, and at least half, are
         // municipalities.
-        if placed > 1 && 2 * placed >= ranking.bars.len() {
+        if municipal_bars > 1 && 2 * municipal_bars >= ranking.bars.len() {
             picture.views = vec![View::Chart, View::Map];
         }
 

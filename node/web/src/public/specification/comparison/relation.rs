@@ -16,7 +16,7 @@ use crate::components::layout::Frame;
 use crate::i18n::specification as msg;
 use crate::public::dataset::reading;
 use crate::public::table::sheet::TableView;
-use crate::public::table::{cut, grouping};
+use crate::public::table::{grouping, truncate};
 
 /// A reader's choice, with the origin of the population table if it needs one.
 pub(crate) struct Relation {
@@ -40,8 +40,8 @@ impl Relation {
         source: &CombinedTable,
         sheet: &mut TableView,
     ) -> Result<Self, ApiError> {
-        let [compared_as, similar_to] =
-            [COMPARED_AS, SIMILAR_TO].map(|name| sheet.chart.take_also(name, &mut sheet.question));
+        let [compared_as, similar_to] = [COMPARED_AS, SIMILAR_TO]
+            .map(|name| sheet.chart.take_also(name, &mut sheet.table_request));
         let (method, origin) =
             app.comparison_method(source, compared_as.as_deref(), similar_to).await?;
         Ok(Self { method, origin })
@@ -60,19 +60,19 @@ impl Relation {
             ComparedAs::Total | ComparedAs::Share => true,
         };
 
-        let option = |(value, choice): (&str, ComparedAs)| {
+        let to_option = |(value, choice): (&str, ComparedAs)| {
             (value.to_owned(), frame.text(name(choice)).to_owned())
         };
         let offered: Vec<_> = ComparedAs::NAMED
             .into_iter()
             .filter(|(_, choice)| is_offered(*choice))
-            .map(option)
+            .map(to_option)
             .collect();
         let chosen =
             ComparedAs::NAMED.into_iter().find(|(_, choice)| *choice == self.method.compared_as);
 
         html! {
-            (grouping::select(frame, (COMPARED_AS, msg::BASIS), &offered, chosen.map(option).as_ref()))
+            (grouping::select(frame, (COMPARED_AS, msg::BASIS), &offered, chosen.map(to_option).as_ref()))
             @if has_population { div {
                 label for="similar" { (frame.text(msg::SIMILAR_SIZE)) }
                 select #similar name=(SIMILAR_TO) {
@@ -89,17 +89,18 @@ impl Relation {
     pub(super) fn source_text(&self, frame: &Frame, population: &Population) -> Option<String> {
         let source = self.origin.as_ref()?;
         let table = self.method.population.as_ref()?;
-        let year = population
-            .year
-            .map_or_else(|| frame.text(msg::NO_YEAR).to_owned(), |year| year.to_string());
+        let year = match population.year {
+            Some(year) => year.to_string(),
+            None => frame.text(msg::NO_YEAR).to_owned(),
+        };
         let mut parts = vec![format!(
             "{} {} ({}), {year}.",
             frame.text(msg::POPULATION),
-            cut(&source.title),
-            cut(&source.rows.editions.first()?.origin.publisher)
+            truncate(&source.title),
+            truncate(&source.rows.editions.first()?.origin.publisher)
         )];
         if let Some(name) = &self.method.similar_to {
-            parts.push(format!("{} {}.", frame.text(msg::SIMILAR_SIZE), cut(name)));
+            parts.push(format!("{} {}.", frame.text(msg::SIMILAR_SIZE), truncate(name)));
         }
         for warning in table.outline().warnings() {
             parts.push(reading::message(frame, &warning.message));
@@ -109,20 +110,24 @@ impl Relation {
 
     /// Names the population table and its year, and the rule for similar sizes.
     pub(super) fn source(&self, frame: &Frame, population: &Population) -> Html {
+        let (Some(source), Some(table)) = (&self.origin, &self.method.population) else {
+            return html! {};
+        };
         html! {
-            @if let Some((source, table)) = self.origin.as_ref().zip(self.method.population.as_ref()) { @for file in &source.rows.editions {
+            @for file in &source.rows.editions {
                 p.quiet.rests #population {
                     (frame.text(msg::POPULATION)) " "
-                    a href=(frame.path(&format!("/dataset/{}", file.origin.dataset))) { (cut(&source.title)) }
-                    " (" (cut(&file.origin.publisher)) "), " (cut(&population.column)) ", "
+                    a href=(frame.path(&format!("/dataset/{}", file.origin.dataset))) { (truncate(&source.title)) }
+                    " (" (truncate(&file.origin.publisher)) "), " (truncate(&population.column)) ", "
                     @if let Some(year) = population.year { (year) } @else { (frame.text(msg::NO_YEAR)) } ". "
                     @if let Some(name) = &self.method.similar_to {
-                        (frame.text(msg::SIMILAR_SIZE)) " " (cut(name)) ": "
-                        (frame.text(if population.inhabitants.contains_key(name) { msg::SIMILAR_RULE } else { msg::NO_INHABITANTS }))
+                        @let is_size_known = population.inhabitants.contains_key(name);
+                        (frame.text(msg::SIMILAR_SIZE)) " " (truncate(name)) ": "
+                        (frame.text(if is_size_known { msg::SIMILAR_RULE } else { msg::NO_INHABITANTS }))
                     }
                 }
                 (reading::warnings(frame, table.outline().warnings()))
-            } }
+            }
         }
     }
 }
