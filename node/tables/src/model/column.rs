@@ -4,146 +4,22 @@
 //! values, then the missing ones, so rows are sorted and compared by small integers. Each value is
 //! stored exactly as written.
 
-use crate::model::codes::Codes;
-use core::cmp::{Ordering, Reverse};
-use core::hint::black_box;
+mod sorting;
+mod values;
+
 use core::ops::Range;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
+pub(crate) use values::{AT_ONCE, Values, prefetch};
+
+use crate::model::codes::Codes;
 use crate::model::crs::Crs;
 use crate::model::infer::{Clues, Notation, Tally, Typing};
 use crate::schema::Meaning;
 use crate::text::kind::{Kind, Writing, is_missing, rank};
-use crate::text::order::Keyed;
+use crate::text::number;
 use crate::text::sentence::{is_blank, trim};
-use crate::text::{number, order};
-
-/// A list of strings, stored end to end in one buffer.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
-pub(crate) struct Values {
-    pub(crate) text: String,
-    /// The end offset of each string.
-    pub(crate) ends: Vec<u32>,
-}
-
-impl Values {
-    pub(crate) fn len(&self) -> u32 {
-        u32::try_from(self.ends.len()).unwrap_or(u32::MAX)
-    }
-
-    /// Returns a string by its number, or an empty one if the number is out of range.
-    #[inline]
-    pub(crate) fn text(&self, number: u32) -> &str {
-        self.text.get(self.range(number)).unwrap_or_default()
-    }
-
-    /// Returns the bytes of a string, which avoids the check for character boundaries.
-    #[inline]
-    pub(crate) fn bytes(&self, number: u32) -> &[u8] {
-        self.text.as_bytes().get(self.range(number)).unwrap_or_default()
-    }
-
-    #[inline]
-    fn range(&self, number: u32) -> Range<usize> {
-        let end_of = |number: u32| self.ends.get(number as usize).copied().unwrap_or(0) as usize;
-        number.checked_sub(1).map_or(0, end_of)..end_of(number)
-    }
-
-    /// Returns the texts with these numbers. Their expected length is `bytes`.
-    pub(crate) fn select(&self, numbers: &[u32], bytes: usize) -> Self {
-        let text = String::with_capacity(bytes);
-        let mut selected = Self { text, ends: Vec::with_capacity(numbers.len()) };
-        let mut ranges = Vec::new();
-        for numbers in numbers.chunks(AT_ONCE) {
-            ranges.extend(numbers.iter().map(|number| self.range(*number)));
-            prefetch(self.text.as_bytes(), &ranges);
-            for range in ranges.drain(..) {
-                selected.add(self.text.get(range).unwrap_or_default());
-            }
-        }
-        selected
-    }
-
-    /// Keeps the texts in `order`. `positions` has each text's position there. Many texts are moved to
-    /// the end of their buffer a quarter at a time, because a copy would double their memory.
-    fn reorder(&mut self, order: &[u32], positions: &[u32]) {
-        const COPIED_BYTES_MAX: usize = if cfg!(test) { 16 } else { 64 << 20 };
-        if self.text.len() <= COPIED_BYTES_MAX {
-            *self = self.select(order, self.text.len());
-            return;
-        }
-
-        let mut bytes = core::mem::take(&mut self.text).into_bytes();
-        let mut lengths = vec![0; order.len()];
-        let mut ranges = Vec::new();
-        let mut sorted_from = bytes.len();
-        let mut left = order.len();
-        let mut moved = Vec::with_capacity(bytes.len() / 3);
-
-        for part in order.rchunks(order.len() / 4 + 1) {
-            left -= part.len();
-            let mut slots = lengths.iter_mut().skip(left);
-            for numbers in part.chunks(AT_ONCE) {
-                ranges.extend(numbers.iter().map(|number| self.range(*number)));
-                prefetch(&bytes, &ranges);
-                for (range, length) in ranges.drain(..).zip(&mut slots) {
-                    *length = u32::try_from(range.len()).unwrap_or_default();
-                    moved.extend_from_slice(bytes.get(range).unwrap_or_default());
-                }
-            }
-
-            // The texts that have not moved yet are packed at the start, which frees room at the
-            // end.
-            let mut start = 0;
-            let mut kept = 0;
-            for (end, position) in self.ends.iter_mut().zip(positions) {
-                if (*position as usize) < left {
-                    bytes.copy_within(start as usize..*end as usize, kept as usize);
-                    kept += *end - start;
-                }
-                start = *end;
-                *end = kept;
-            }
-
-            sorted_from -= moved.len();
-            if let Some(target) = bytes.get_mut(sorted_from..sorted_from + moved.len()) {
-                target.copy_from_slice(&moved);
-            }
-            moved.clear();
-        }
-
-        bytes.drain(..sorted_from);
-
-        // The lengths become end offsets.
-        let mut end = 0;
-        for length in &mut lengths {
-            end += *length;
-            *length = end;
-        }
-        *self = Self { text: String::from_utf8(bytes).unwrap_or_default(), ends: lengths };
-    }
-
-    /// Appends a string and returns its number. Returns `None` if its end offset would exceed 32
-    /// bits.
-    #[inline]
-    pub(crate) fn add(&mut self, text: &str) -> Option<u32> {
-        let number = self.len();
-        let end = u32::try_from(self.text.len() + text.len()).ok()?;
-        self.text.push_str(text);
-        self.ends.push(end);
-        Some(number)
-    }
-}
-
-/// Texts are far apart in memory. Loading this many at once saves most of the waiting.
-pub(crate) const AT_ONCE: usize = 256;
-
-/// Loads parts of a text into the processor's cache.
-pub(crate) fn prefetch(text: &[u8], ranges: &[Range<usize>]) {
-    let byte = |at: usize| text.get(at).copied().unwrap_or_default();
-    black_box(ranges.iter().fold(0, |sum, range| sum ^ byte(range.start) ^ byte(range.end)));
-}
 
 /// A code that no value has. Its text is empty.
 const NONE: u32 = u32::MAX;
@@ -410,22 +286,6 @@ impl Column {
         tally
     }
 
-    /// Sets the type, sorts the dictionary by it and drops unused values.
-    pub(crate) fn set_type(&mut self, typing: Typing) {
-        self.set_notation(typing);
-        let order;
-        (order, self.ranked, self.odd) = self.sort_order();
-        let mut new_codes = vec![NONE; self.values.ends.len()];
-        for (code, new) in order.iter().zip(0..) {
-            if let Some(code) = new_codes.get_mut(*code as usize) {
-                *code = new;
-            }
-        }
-        self.codes.translate(&new_codes, self.values.len());
-        self.rest = new_codes.get(self.rest as usize).copied().unwrap_or(NONE);
-        self.values.reorder(&order, &new_codes);
-    }
-
     /// Sets a type that leaves the order of the dictionary as it is.
     pub(crate) fn set_notation(&mut self, Typing { kind, notation }: Typing) {
         self.kind = kind;
@@ -434,66 +294,6 @@ impl Column {
         if notation.is_percent {
             self.heading.unit.get_or_insert_with(|| "%".to_owned());
         }
-    }
-
-    /// Returns the codes in use in sort order, and the numbers of ranked and odd values.
-    fn sort_order(&self) -> (Vec<u32>, u32, u32) {
-        let mut order = Vec::new();
-        let mut odd = Vec::new();
-        let mut missing = Vec::new();
-        let mut ranks = Vec::new();
-        order.reserve_exact(self.values.ends.len());
-        ranks.reserve_exact(if self.kind.has_ranks() { self.values.ends.len() } else { 0 });
-
-        for (code, text, _) in self.used() {
-            match self.classify(text) {
-                Cell::Ranked(rank) if self.kind.has_ranks() => ranks.push(Keyed::new(rank, code)),
-                Cell::Ranked(_) => order.push(code),
-                Cell::Odd => odd.push(code),
-                Cell::Missing => missing.push(code),
-            }
-        }
-
-        let text = |code: u32| self.values.text(code);
-        match self.kind {
-            Kind::Text | Kind::Code => order::sort_texts(&mut order, text),
-            Kind::Geometry => order.sort_unstable_by_key(|code| text(*code)),
-            Kind::Number => {
-                let exact = |code| (self.exact(text(code), self.writing), text(code));
-                order.extend(order::by_rank(ranks, exact));
-            }
-            Kind::Date | Kind::Boolean => order.extend(order::by_rank(ranks, text)),
-        }
-        order::sort_texts(&mut odd, text);
-        // The empty value is the very last.
-        missing.sort_unstable_by_key(|code| Reverse(text(*code)));
-
-        let count = |length: usize| u32::try_from(length).unwrap_or(u32::MAX);
-        let ranked_count = count(order.len());
-        let odd_count = count(odd.len());
-        order.extend(odd.into_iter().chain(missing));
-        (order, ranked_count, odd_count)
-    }
-
-    /// Compares two cells in the order of the dictionary.
-    pub(crate) fn compare_cells(&self, one: &str, other: &str) -> Ordering {
-        if one == other {
-            return Ordering::Equal;
-        }
-        let order = match (self.classify(one), self.classify(other)) {
-            (Cell::Ranked(first), Cell::Ranked(second)) => match self.kind {
-                Kind::Text | Kind::Code => order::compare(one, other),
-                Kind::Number => first.total_cmp(&second).then_with(|| {
-                    self.exact(one, self.writing).cmp(&self.exact(other, self.writing))
-                }),
-                Kind::Date | Kind::Boolean | Kind::Geometry => first.total_cmp(&second),
-            },
-            (Cell::Odd, Cell::Odd) => order::compare(one, other),
-            (Cell::Missing, Cell::Missing) => other.cmp(one),
-            (Cell::Ranked(_), _) | (_, Cell::Missing) => Ordering::Less,
-            (_, Cell::Ranked(_)) | (Cell::Missing, _) => Ordering::Greater,
-        };
-        order.then_with(|| one.cmp(other))
     }
 
     /// Returns whether no row has a value.
