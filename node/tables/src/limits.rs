@@ -374,6 +374,18 @@ pub const DISTINCT_ROWS_MAX: usize = 1_500_000;
 /// set of rows is sorted. Each takes four bytes.
 pub const SPELLINGS_MAX: u32 = 1024 * 1024;
 
+/// The numbers of distinct texts with which a nearly unique column is stored unsorted. Fewer are
+/// quick to sort. The order of more, at four bytes each, would not fit a node's cache of tables.
+pub(crate) const UNSORTED_VALUES: core::ops::RangeInclusive<u32> =
+    if cfg!(test) { 32 } else { 32 * 1024 }..=5_800_000;
+
+/// The longest text of an unsorted column. It bounds the memory of a query that sorts them.
+pub(crate) const UNSORTED_VALUE_BYTES_MAX: u32 = 1_024;
+
+/// The most texts of unsorted columns that the minimums and maximums of one query put in order: a
+/// minimum and a maximum of each of three of the largest columns. Each takes four bytes.
+pub(crate) const RANKED_VALUES_MAX: usize = 6 * *UNSORTED_VALUES.end() as usize;
+
 /// The most cells of a grouped result, which is held in memory.
 pub const GROUP_CELLS_MAX: usize = 1_000_000;
 

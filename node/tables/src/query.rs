@@ -38,7 +38,8 @@ pub use subset::RowSet;
 use crate::model::column::Column;
 use crate::model::table::Table;
 use crate::store::Unanswerable;
-use crate::store::scan::Scan;
+use crate::store::bits::Bits;
+use crate::store::scan::{Cells, Scan};
 use crate::text::sentence::{Refusal, excerpt, sentence};
 
 /// How a value is compared.
@@ -300,10 +301,8 @@ impl Table {
         let total = rows.len();
         let begin = query.after.min(total);
         let end = begin.saturating_add(query.limit).min(total);
-        if let Some((name, is_descending)) = &query.sort
-            && let Some(column) = self.columns.get(self.demand_column(name)?)
-        {
-            sort(&mut rows, column, *is_descending, end);
+        if let Some((name, is_descending)) = &query.sort {
+            sort(&mut rows, Scan::in_memory(self).named(name)?, *is_descending, end);
         }
 
         let rows = rows.get(begin..end).unwrap_or_default().to_vec();
@@ -320,11 +319,14 @@ pub(crate) fn too_many(most: usize, swedish: &str, english: &str) -> Unanswerabl
 }
 
 /// Sorts rows by a column, at least up to the position `end`.
-fn sort(rows: &mut Vec<u32>, column: &Column, is_descending: bool, end: usize) {
+fn sort(rows: &mut Vec<u32>, cells: Cells<'_>, is_descending: bool, end: usize) {
+    let column = cells.column;
+    let ranking = cells.ranking(&Bits::of(cells.rows(), rows));
     let sort_key = |row: u32| {
-        let code = column.code(row as usize);
-        if is_descending && code < column.ranked { column.ranked - 1 - code } else { code }
+        let place = ranking.place(column.code(row as usize));
+        if is_descending && place < column.ranked { column.ranked - 1 - place } else { place }
     };
+
     let mut keyed: Vec<(u32, u32)> = rows.iter().map(|row| (sort_key(*row), *row)).collect();
     if end > 0 && end < keyed.len() {
         keyed.select_nth_unstable(end);

@@ -26,6 +26,7 @@ pub(crate) mod zip;
 
 use crate::limits::{FILE_BYTES_MAX, TABLES_MAX};
 use crate::model::apply_schema;
+use crate::model::column::Column;
 use crate::model::table::Table;
 use crate::schema::{Dialects, TableSchema};
 use crate::text::sentence::{Refusal, Sentence, beginning, say, sentence};
@@ -68,10 +69,17 @@ pub fn read_with(
     hint: Hint<'_>,
     schemas: &[TableSchema],
 ) -> Result<Vec<Table>, Unreadable> {
-    read_input(&bytes.into(), hint, schemas)
+    read_input(&bytes.into(), hint, schemas).map(sorted)
 }
 
-/// Like [`read_with`]. A large CSV or Parquet file is never in memory as a whole.
+/// Sorts every column, as [`Column::different`](crate::Column::different) promises to other crates.
+fn sorted(mut tables: Vec<Table>) -> Vec<Table> {
+    tables.iter_mut().flat_map(|table| &mut table.columns).for_each(Column::sort);
+    tables
+}
+
+/// Like [`read_with`], for tables that are to be stored. A large CSV or Parquet file is never in
+/// memory as a whole, and nearly unique texts are not sorted.
 pub fn read_input(
     input: &Input<'_>,
     hint: Hint<'_>,
@@ -109,13 +117,10 @@ pub fn read_cells(bytes: &[u8]) -> Result<Vec<Table>, Unreadable> {
     if bytes.len() > FILE_BYTES_MAX {
         return Err(too_large().into());
     }
-    Ok(file(
-        bytes,
-        Hint::default(),
-        false,
-        &UnpackBudget::of(bytes.len()),
-        &Dialects::without_layout(),
-    )?)
+
+    let budget = UnpackBudget::of(bytes.len());
+    let tables = file(bytes, Hint::default(), false, &budget, &Dialects::without_layout())?;
+    Ok(sorted(tables))
 }
 
 /// Detects the encoding of a text file and decodes it. Returns `None` if it is not text.

@@ -4,7 +4,8 @@
 //!
 //! Invariants:
 //! - The memory of a query is a few bits for each row, and otherwise independent of the table's
-//!   size. If the storage fails, the query fails; it never returns a part as the whole.
+//!   size. Only the [`ranking`] of an unsorted column takes more.
+//! - If the storage fails, the query fails; it never returns a part as the whole.
 //! - Checksums are left to the [`Storage`]. The node's verifies every block as it is read.
 
 pub(crate) mod bits;
@@ -15,6 +16,7 @@ mod error;
 pub(crate) mod field;
 pub(crate) mod format;
 mod quantity;
+pub(crate) mod ranking;
 pub(crate) mod scan;
 pub(crate) mod spool;
 
@@ -147,7 +149,7 @@ impl TableFile {
 
     /// Returns roughly how much memory the handle takes.
     pub fn handle_bytes(&self) -> usize {
-        3 * self.layout.head_bytes
+        3 * self.layout.head_bytes + self.layout.ranking_cache.bytes()
     }
 
     /// Returns roughly how much memory [`TableFile::load`] takes.
@@ -187,9 +189,10 @@ impl TableFile {
     pub fn values(&self, name: &str, max: usize) -> Result<Vec<String>, QueryError> {
         let scan = self.scan();
         let cells = scan.named(name)?;
+
         let mut values = Vec::new();
         let mut bytes = 0;
-        cells.each(0..cells.len().min(max.try_into().unwrap_or(u32::MAX)), |_, text| {
+        cells.each_first(max, |text| {
             bytes += text.len();
             if bytes <= 1 << 20 {
                 values.push(text.to_owned());

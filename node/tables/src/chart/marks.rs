@@ -203,16 +203,21 @@ impl<'t> Marks<'t> {
         let along = self.plan.along;
         let mut bars: Vec<&Mark> = self.all.iter().collect();
         self.found = bars.len();
+
+        let label_order = along.ranking(&self.plan.rows);
+        let label_place = |bar: &Mark| (label_order.place(bar.point[0]), bar.point[1]);
+        let by_label = |one: &Mark, other: &Mark| label_place(one).cmp(&label_place(other));
+
         if let Some(direction) = ranking {
             self.is_ascending = direction == Direction::Ascending;
             let sign = if self.is_ascending { 1.0 } else { -1.0 };
             let place = |bar: &Mark| bar.value.map_or(f64::INFINITY, |value| sign * value);
             keep_first(&mut bars, bars_max, |one, other| {
-                place(one).total_cmp(&place(other)).then(one.point.cmp(&other.point))
+                place(one).total_cmp(&place(other)).then_with(|| by_label(one, other))
             });
         } else if self.plan.is_time {
             if has_sorted_periods(along) {
-                bars.sort_unstable_by_key(|bar| bar.point);
+                bars.sort_unstable_by_key(|bar| label_place(bar));
             }
             self.earlier_steps = bars.len().saturating_sub(bars_max);
             bars.drain(..self.earlier_steps);
@@ -220,19 +225,19 @@ impl<'t> Marks<'t> {
         } else if bars.len() <= bars_max
             && bars.iter().all(|bar| begins_with_amount(&along.text(bar.point[0])))
         {
-            bars.sort_unstable_by_key(|bar| bar.point);
+            bars.sort_unstable_by_key(|bar| label_place(bar));
         } else {
             if bars.len() > bars_max {
                 bars.retain(|bar| bar.value.is_some());
                 // A large deficit matters as much as a large surplus.
                 let length = |bar: &Mark| bar.value.map_or(0.0, f64::abs);
                 keep_first(&mut bars, bars_max, |one, other| {
-                    length(other).total_cmp(&length(one)).then(one.point.cmp(&other.point))
+                    length(other).total_cmp(&length(one)).then_with(|| by_label(one, other))
                 });
             }
             let size = |bar: &Mark| bar.value.unwrap_or(f64::NEG_INFINITY);
             keep_first(&mut bars, bars_max, |one, other| {
-                size(other).total_cmp(&size(one)).then(one.point.cmp(&other.point))
+                size(other).total_cmp(&size(one)).then_with(|| by_label(one, other))
             });
         }
         self.places = bars.into_iter().map(|bar| bar.point[0]).collect();
@@ -320,11 +325,13 @@ impl Lines {
         let mut candidates: Vec<_> =
             counts.codes().map(|code| (is_short(code), size(code), code)).collect();
         let named_max = CHART_LINES_MAX - usize::from(has_others);
+        let name_order = by.ranking(&plan.rows);
         keep_first(
             &mut candidates,
             named_max,
             |(a_short, a_size, a_code), (b_short, b_size, b_code)| {
-                a_short.cmp(b_short).then(b_size.total_cmp(a_size)).then(a_code.cmp(b_code))
+                let by_name = || name_order.place(*a_code).cmp(&name_order.place(*b_code));
+                a_short.cmp(b_short).then(b_size.total_cmp(a_size)).then_with(by_name)
             },
         );
         let order: Vec<u32> = candidates.into_iter().map(|(.., code)| code).collect();

@@ -277,7 +277,7 @@ impl Column {
         if keeps_order {
             self.set_notation(typing);
         } else {
-            self.set_type(typing);
+            self.set_type_lazily(typing);
         }
         fitted.map(drop).map_err(|kind| mistyped_column(self, kind))
     }
@@ -342,6 +342,10 @@ pub(crate) fn all(tables: Vec<Table>, schemas: &[TableSchema]) -> Vec<Table> {
         table.warn_of_conventions();
         for column in &mut table.columns {
             column.heading.corrected_name = None;
+            // Charts take the greatest code for the latest period.
+            if column.is_unsorted && column.may_have_periods() {
+                column.sort();
+            }
         }
     }
     tables

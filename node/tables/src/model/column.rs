@@ -1,8 +1,8 @@
 //! A dictionary-encoded column: each distinct value is stored once, and each row holds an index.
 //!
 //! Invariants: the dictionary holds the values of the column's kind in sort order, then the odd
-//! values, then the missing ones, so rows are sorted and compared by small integers. Each value is
-//! stored exactly as written.
+//! values, then the missing ones, so rows are sorted and compared by small integers. Only nearly
+//! unique texts may be [unsorted](sorting). Each value is stored exactly as written.
 
 mod sorting;
 mod values;
@@ -41,6 +41,8 @@ pub struct Column {
     pub(crate) ranked: u32,
     /// How many odd values follow the ranked ones. The remaining values are missing.
     pub(crate) odd: u32,
+    /// Whether the ranked values are in the order of the file, and not of the column.
+    pub(crate) is_unsorted: bool,
     pub(crate) notation: Notation,
     /// The evidence from the rest of the table, kept for when a schema changes the type.
     pub(crate) clues: Clues,
@@ -208,10 +210,10 @@ impl Column {
 
     /// Returns its distinct values, in the column's order.
     pub fn different(&self) -> impl Iterator<Item = &str> {
-        (0..self.values.len()).map(|number| self.values.text(number))
+        self.values.iter()
     }
 
-    /// Makes a column that is not ready for use until [`Column::set_type`] has sorted it.
+    /// Makes a column that is not ready for use until [`Column::set_type`] has given it a type.
     ///
     /// The first of `values` is the empty one. `has_empty_tail` is true if empty rows follow those
     /// that have codes.
@@ -231,6 +233,7 @@ impl Column {
             rest: if has_empty_tail { 0 } else { NONE },
             ranked: 0,
             odd: 0,
+            is_unsorted: false,
             notation: Notation::default(),
             clues: Clues::default(),
             header: None,

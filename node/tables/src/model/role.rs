@@ -319,6 +319,11 @@ impl Column {
         }
     }
 
+    /// Returns whether its name or its stated role allows a column of text to have periods.
+    pub(crate) fn may_have_periods(&self) -> bool {
+        self.meaning().role == Some(ColumnRole::Time) || self.is_called(PERIODS)
+    }
+
     fn role_of_text(&self, cells: &impl Contents) -> ColumnRole {
         // More than nine in ten are references if fewer than this are not.
         let others_max = (self.ranked as usize).div_ceil(10);

@@ -274,7 +274,7 @@ fn typed_columns(grid: Grid, headings: Vec<Heading>, rows: &[usize], marks: Mark
     }
     let columns = tallied.into_iter().map(|(mut column, tally, origin)| {
         column.clues = evidence.clues(origin);
-        column.set_type(tally.infer(&column.heading, column.clues, Stated::default()));
+        column.set_type_lazily(tally.infer(&column.heading, column.clues, Stated::default()));
         column
     });
     columns.filter(|column| !is_blank(column.name()) || !column.is_empty()).collect()

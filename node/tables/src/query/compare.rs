@@ -8,6 +8,8 @@ use core::cmp::Ordering;
 use core::ops::Range;
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
+use foldhash::fast::RandomState;
+
 use super::Comparison;
 use crate::model::column::{Column, first_where};
 use crate::model::exact::Exact;
@@ -17,8 +19,8 @@ use crate::store::scan::Cells;
 use crate::text::date::{self, DAY, Span};
 use crate::text::days::DayRange;
 use crate::text::kind::{Kind, Writing};
-use crate::text::sentence::{Refusal, excerpt, say, sentence};
-use crate::text::{number, order};
+use crate::text::number;
+use crate::text::sentence::{Refusal, excerpt, say, sentence, trim};
 
 /// Marks the values that are equal to one of the operands. Repeated operands cost no further pass.
 pub(super) fn mark_equal<'a>(
@@ -27,7 +29,7 @@ pub(super) fn mark_equal<'a>(
     wanted: &mut Bits,
 ) -> Result<(), Unanswerable> {
     let column = cells.column;
-    let texts: HashSet<&str> = operands.into_iter().map(str::trim).collect();
+    let texts: HashSet<&str, RandomState> = operands.into_iter().map(str::trim).collect();
     reject_ambiguous(cells, texts.iter().copied())?;
 
     let mut periods = BTreeSet::new();
@@ -35,7 +37,7 @@ pub(super) fn mark_equal<'a>(
     for text in &texts {
         if let Some(period) = period(column, text) {
             periods.insert(period);
-        } else if let Some(range) = equal_range(cells, text) {
+        } else if let Some(range) = possibly_equal(cells, text) {
             ranges.insert((range.start, range.end));
         }
     }
@@ -51,7 +53,7 @@ pub(super) fn mark_equal<'a>(
             wanted.insert_range(start..end);
         } else {
             cells.each(start..end, |code, text| {
-                if texts.contains(text.trim()) {
+                if texts.contains(trim(text)) {
                     wanted.insert(code);
                 }
             });
@@ -60,15 +62,31 @@ pub(super) fn mark_equal<'a>(
     Ok(())
 }
 
+/// Returns the ranked codes that may be equal to an operand. In an unsorted dictionary, any may.
+fn possibly_equal(cells: Cells<'_>, operand: &str) -> Option<Range<u32>> {
+    if cells.column.is_unsorted {
+        Some(0..cells.column.ranked)
+    } else {
+        equal_range(cells, operand)
+    }
+}
+
 /// Returns the operands that are equal to no value, once each and in their order.
 pub(super) fn without_cell<'a>(cells: Cells<'_>, operands: &[&'a str]) -> Vec<&'a str> {
-    let mut absent: HashSet<&str> = operands.iter().copied().collect();
-    absent.retain(|operand| !equals_ranked_value(cells, operand));
+    let mut absent: HashSet<&str, RandomState> = operands.iter().copied().collect();
+
+    // An unsorted dictionary has no binary search, so all its values are compared as text.
+    let mut compared_as_text = 0..cells.len();
+    if !cells.column.is_unsorted {
+        absent.retain(|operand| !equals_ranked_value(cells, operand));
+        compared_as_text.start = cells.column.ranked;
+    }
     if !absent.is_empty() {
-        cells.each(cells.column.ranked..cells.len(), |_, text| {
-            absent.remove(text.trim());
+        cells.each(compared_as_text, |_, text| {
+            absent.remove(trim(text));
         });
     }
+
     operands.iter().copied().filter(|operand| absent.remove(operand)).collect()
 }
 
@@ -99,6 +117,14 @@ pub(super) fn mark_ordered(
     if let Some(period) = period(column, operand) {
         let equal = period.start..period.start + period.length;
         mark_dates(cells, side(comparison, equal, i64::MIN..i64::MAX), period, wanted);
+    } else if column.is_unsorted {
+        // As a number, `Less` is -1, `Equal` is 0 and `Greater` is 1.
+        let accepted = side(comparison, 0..1, -1..2);
+        cells.each(0..column.ranked, |code, text| {
+            if accepted.contains(&(column.collate(text, operand) as i8)) {
+                wanted.insert(code);
+            }
+        });
     } else {
         let equal = equal_range(cells, operand).ok_or_else(|| incomparable(cells, operand))?;
         wanted.insert_range(side(comparison, equal, 0..column.ranked));
@@ -234,15 +260,12 @@ fn mark_dates(cells: Cells<'_>, bounds: Range<i64>, period: Span, wanted: &mut B
     }
 }
 
-/// Returns the codes that are equal to the operand in the column's order, or `None` if the operand
+/// Returns the codes that are equal to the operand in a sorted dictionary, or `None` if the operand
 /// is not of the column's kind.
 fn equal_range(cells: Cells<'_>, operand: &str) -> Option<Range<u32>> {
     let column = cells.column;
     if !column.kind.has_ranks() {
-        return Some(range_by(0..column.ranked, |code| match column.kind {
-            Kind::Geometry => (*cells.text(code)).cmp(operand),
-            _ => order::compare(&cells.text(code), operand),
-        }));
+        return Some(range_by(0..column.ranked, |code| column.collate(&cells.text(code), operand)));
     }
 
     let read_with = |decimal_comma| {

@@ -308,9 +308,9 @@ impl Selection {
             request.sort_columns().map(|(name, descends)| SortColumn::new(name, *descends, false));
         let order = match sort.collect::<Vec<_>>().as_slice() {
             [] => None,
-            sort @ [_] => Some(Order::new(scan, sort, false)?),
+            sort @ [_] => Some(Order::new(scan, &rows, sort, false)?),
             // `1,5` and `1,50` are tied, so that the next column orders their rows.
-            sort => Some(Order::new(scan, sort, false)?.by_value(scan)),
+            sort => Some(Order::new(scan, &rows, sort, false)?.by_value(scan)),
         };
         Ok(Self::new(rows, columns, order, query.after..query.after.saturating_add(query.limit)))
     }

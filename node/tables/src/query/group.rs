@@ -21,7 +21,9 @@ use cautions::Checks;
 use key::Level;
 use numbering::Numbering;
 
-use crate::limits::{FILTERS_MAX, GROUP_CELLS_MAX, GROUP_TEXT_BYTES_MAX, GROUPS_MAX};
+use crate::limits::{
+    FILTERS_MAX, GROUP_CELLS_MAX, GROUP_TEXT_BYTES_MAX, GROUPS_MAX, RANKED_VALUES_MAX,
+};
 use crate::model::aggregate::{Aggregate, Function};
 use crate::model::column::Column;
 use crate::model::table::Table;
@@ -78,6 +80,7 @@ pub(crate) fn run<'s>(
     let groups_max = groups_max(request);
     let levels = levels(scan, request)?;
     let mut accumulators = accumulators(scan, request)?;
+    rank_values(&mut accumulators, rows)?;
     let mut checks = Checks::new(scan, &accumulators, &levels, rows);
     let keys: Vec<_> = levels.iter().map(Level::key).collect();
 
@@ -194,6 +197,24 @@ fn accumulators<'s>(
     let holders = accumulators.iter_mut().filter_map(Accumulator::room).count();
     accumulators.iter_mut().filter_map(Accumulator::room).for_each(|room| *room /= holders);
     Ok(accumulators)
+}
+
+/// Finds the order of the values whose minimum or maximum is wanted.
+fn rank_values(accumulators: &mut [Accumulator<'_>], rows: &Bits) -> Result<(), Unanswerable> {
+    let mut ranked_values = 0;
+    for accumulator in accumulators {
+        ranked_values += accumulator.rank_values(rows);
+        if ranked_values > RANKED_VALUES_MAX {
+            return Err(Unanswerable(Refusal::with_hint(
+                say(
+                    "För många olika texter att finna minsta och största värde bland.",
+                    "there are too many distinct texts to find the least and greatest among",
+                ),
+                say("Välj färre kolumner, eller filtrera.", "use fewer columns, or a filter"),
+            )));
+        }
+    }
+    Ok(())
 }
 
 fn too_many_groups(most: usize) -> Unanswerable {

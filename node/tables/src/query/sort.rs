@@ -9,6 +9,7 @@
 use crate::limits::SPELLINGS_MAX;
 use crate::store::Unanswerable;
 use crate::store::bits::Bits;
+use crate::store::ranking::Ranking;
 use crate::store::scan::{BLOCK, Cells, Scan};
 use crate::text::kind::Kind;
 use crate::text::sentence::{Refusal, say, sentence};
@@ -51,6 +52,7 @@ struct Placing {
     index: usize,
     descends: bool,
     missing_first: bool,
+    ranking: Ranking,
     /// For each code, the first one with an equal number. Empty if spellings are kept apart.
     firsts: Vec<u32>,
 }
@@ -61,6 +63,8 @@ impl Placing {
         let ranked = cells.column.ranked;
         let present = cells.column.odd_codes().end;
         let all = cells.len();
+
+        self.ranking.place_all(codes);
         for code in codes {
             let first = self.firsts.get(*code as usize).copied().unwrap_or(*code);
             let place = if self.descends && first < ranked { ranked - 1 - first } else { first };
@@ -79,9 +83,11 @@ const fn bits(count: usize) -> u32 {
 }
 
 impl Order {
-    /// Resolves sort columns. With `ties_descend`, ties are in the reverse order of the file.
+    /// Resolves sort columns for some rows. With `ties_descend`, ties are in the reverse order of
+    /// the file.
     pub(crate) fn new(
         scan: &Scan<'_>,
+        rows: &Bits,
         sort: &[SortColumn<'_>],
         ties_descend: bool,
     ) -> Result<Self, Unanswerable> {
@@ -97,7 +103,8 @@ impl Order {
                 continue;
             }
 
-            order.key_bits += bits(scan.named(column)?.len() as usize);
+            let cells = scan.named(column)?;
+            order.key_bits += bits(cells.len() as usize);
             if order.key_bits >= u128::BITS {
                 return Err(Unanswerable(Refusal::with_hint(
                     say("För många kolumner att sortera efter.", "there are too many sort columns"),
@@ -107,7 +114,14 @@ impl Order {
                     ),
                 )));
             }
-            order.columns.push(Placing { index, descends, missing_first, firsts: Vec::new() });
+            let ranking = cells.ranking(rows);
+            order.columns.push(Placing {
+                index,
+                descends,
+                missing_first,
+                ranking,
+                firsts: Vec::new(),
+            });
         }
         Ok(order)
     }

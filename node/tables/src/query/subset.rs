@@ -101,7 +101,7 @@ impl TableFile {
         let columns = columns.iter().map(|name| self.outline().demand_column(name));
         let columns = columns.collect::<Result<Vec<usize>, _>>()?;
         let order = if ties_descend || !sort.is_empty() {
-            Order::new(&scan, sort, ties_descend).map(|order| Some(order.by_value(&scan)))
+            Order::new(&scan, &rows.0, sort, ties_descend).map(|order| Some(order.by_value(&scan)))
         } else {
             Ok(None)
         };

@@ -17,6 +17,7 @@ use crate::schema::ColumnRole;
 use crate::store::day_index::DayIndex;
 use crate::store::format::is_default;
 use crate::text::kind::Kind;
+use crate::text::sentence::trim;
 use crate::text::{date, order};
 
 /// The places in a long dictionary where totals are searched for.
@@ -250,16 +251,48 @@ fn likely_totals(column: &Column) -> Vec<u32> {
     if column.values.len() <= TOTALS_SEARCHED_MAX {
         return column.codes_like_totals(Likeness::Name);
     }
+
     let text = |code| column.values.text(code);
     let words: &[&str] = if column.kind.has_ranks() { &[] } else { &TOTAL_WORDS };
-    let from = |word: &&str| {
-        let is_after = |code| order::compare(text(code), word).is_ge();
-        (first_where(column.ranked, is_after)..column.ranked).take(SEARCHED_AT_WORD as usize)
+    let at_words = if column.is_unsorted {
+        codes_beginning_with(column, words)
+    } else {
+        words.iter().flat_map(|word| codes_from(column, word)).collect()
     };
+
     let odd = column.odd_codes().take(TOTALS_SEARCHED_MAX as usize);
-    let searched = words.iter().flat_map(from).chain(odd);
+    let searched = at_words.into_iter().chain(odd);
     let found = searched.filter(|code| likeness(text(*code)).is_some());
     Vec::from_iter(found.collect::<BTreeSet<u32>>())
+}
+
+/// Returns the first codes from the place of a word in a sorted dictionary.
+fn codes_from(column: &Column, word: &str) -> impl Iterator<Item = u32> {
+    let is_after = |code| order::compare(column.values.text(code), word).is_ge();
+    (first_where(column.ranked, is_after)..column.ranked).take(SEARCHED_AT_WORD as usize)
+}
+
+/// Returns the codes of the first values in sort order that begin with each of some ASCII words.
+fn codes_beginning_with(column: &Column, words: &[&str]) -> Vec<u32> {
+    let text = |code| column.values.text(code);
+    let mut codes_by_word = vec![Vec::new(); words.len()];
+    for code in 0..column.ranked {
+        let value = trim(text(code)).as_bytes();
+        let is_prefix = |word: &&str| {
+            value.get(..word.len()).is_some_and(|start| start.eq_ignore_ascii_case(word.as_bytes()))
+        };
+        if let Some(codes) =
+            words.iter().position(is_prefix).and_then(|at| codes_by_word.get_mut(at))
+        {
+            codes.push(code);
+        }
+    }
+
+    for codes in &mut codes_by_word {
+        column.sort_texts(codes, text);
+        codes.truncate(SEARCHED_AT_WORD as usize);
+    }
+    codes_by_word.concat()
 }
 
 /// Finds a total whatever its label is, as when a spreadsheet's `SUM` stands alone below a column.
@@ -295,7 +328,7 @@ fn sum_row(codes: &Codes, amounts: &[Amount]) -> Option<u32> {
 
 impl Column {
     /// Returns a column with the same heading and type, and other cells. `values` are in the
-    /// column's order, with this many ranked and odd ones.
+    /// order of its dictionary, with this many ranked and odd ones.
     pub(crate) fn with_cells(
         &self,
         values: Values,
@@ -308,6 +341,7 @@ impl Column {
             writing: self.writing,
             ranked,
             odd,
+            is_unsorted: self.is_unsorted,
             notation: self.notation,
             clues: self.clues,
             header: self.header.clone(),

@@ -24,7 +24,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::limits::{
     CELLS_MAX, COLUMNS_MAX, COMBINED_PARTS_MAX, EXACT_DIGITS_MAX, PARSED_NUMBERS_MAX,
-    STORED_HEAD_BYTES_MAX,
+    STORED_HEAD_BYTES_MAX, UNSORTED_VALUES,
 };
 use crate::model::column::{Column, Heading, Values};
 use crate::model::crs::Crs;
@@ -34,12 +34,17 @@ use crate::schema::{ChartChoice, Dialect, Meaning, Status, TableSchema};
 use crate::store::Storage;
 use crate::store::day_index::INDEXED_COLUMNS_MAX;
 use crate::store::field::{Facts, Field};
+use crate::store::ranking::RankingCache;
 use crate::text::kind::Kind;
 use crate::text::sentence::Sentence;
 use crate::text::warning::Warning;
 
 /// The first bytes. Another format gets another number.
 const BEGINNING: &[u8; 13] = b"dela table 3\n";
+
+/// The first bytes of a table with an unsorted column. Releases up to 0.5.0 would take that column
+/// for sorted. They do not know these bytes, and so read the original file again.
+const BEGINNING_UNSORTED: &[u8; 13] = b"dela table 4\n";
 
 /// The length of the head that stands first in a streamed table. The real one is in the last bytes.
 const STREAMED: u64 = 0;
@@ -137,6 +142,8 @@ struct ColumnHead {
     ranked: u32,
     #[serde(default, skip_serializing_if = "is_default")]
     odd: u32,
+    #[serde(default, skip_serializing_if = "is_default")]
+    is_unsorted: bool,
     facts: Facts,
     extent: Extent,
 }
@@ -227,6 +234,7 @@ pub(crate) struct Layout {
     /// In a combined table, the row after the last of each file. Empty in other tables.
     pub(crate) part_ends: Vec<u32>,
     pub(crate) copies: Range<u64>,
+    pub(crate) ranking_cache: RankingCache,
 }
 
 impl Table {
@@ -240,12 +248,16 @@ impl Table {
 
     /// Reads a table that [`Table::encode`] wrote.
     pub fn decode(bytes: &[u8]) -> Result<Self, Damaged> {
-        if !bytes.starts_with(BEGINNING) {
+        if !bytes.first_chunk().is_some_and(is_known_beginning) {
             return Err(Damaged::Form);
         }
         let layout = Layout::read(&bytes, 0..bytes.len() as u64);
         layout.and_then(|layout| layout.load(&bytes)).map_err(|_| Damaged::Content)
     }
+}
+
+fn is_known_beginning(beginning: &[u8; 13]) -> bool {
+    [BEGINNING, BEGINNING_UNSORTED].contains(&beginning)
 }
 
 /// Appends the first `WIDTH` bytes that `encode` gives for each number.
@@ -307,6 +319,7 @@ impl ColumnHead {
             missing_values: column.missing_values.clone(),
             ranked: column.ranked,
             odd: column.odd,
+            is_unsorted: column.is_unsorted,
             facts,
             extent,
         }
@@ -320,6 +333,7 @@ impl ColumnHead {
             && (coded_rows == rows || (coded_rows < rows && rest < values))
             && [0, 4, 8, 16].contains(&amount_width)
             && has_amounts == (self.kind == Kind::Number && self.ranked > PARSED_NUMBERS_MAX)
+            && (!self.is_unsorted || (!self.kind.has_ranks() && values <= *UNSORTED_VALUES.end()))
             && self.facts.distinct == values
             && self.facts.days.as_ref().is_none_or(|days| days.is_sound(self.ranked))
             && self.facts.value_type.scale().is_none_or(|scale| scale <= EXACT_DIGITS_MAX)
@@ -347,6 +361,7 @@ impl ColumnHead {
             missing_values: self.missing_values,
             ranked: self.ranked,
             odd: self.odd,
+            is_unsorted: self.is_unsorted,
             ..Column::unsorted(heading, Values::default(), Vec::new(), false)
         };
         Field::new(column, self.facts)
@@ -358,7 +373,7 @@ impl Layout {
     pub(crate) fn read(storage: &dyn Storage, range: Range<u64>) -> io::Result<Self> {
         let mut beginning = [0; BEGINNING.len()];
         storage.read_at(range.start, &mut beginning)?;
-        if beginning != *BEGINNING {
+        if !is_known_beginning(&beginning) {
             return Err(Damaged::Form.into());
         }
 
@@ -416,6 +431,17 @@ impl Layout {
             return Err(Damaged::Content.into());
         }
         let copies = if copies_bytes.is_some() { at..arrays.end } else { 0..0 };
-        Ok(Self { outline, schema, rows, fields, extents, head_bytes, part_ends, copies })
+        let ranking_cache = RankingCache::default();
+        Ok(Self {
+            outline,
+            schema,
+            rows,
+            fields,
+            extents,
+            head_bytes,
+            part_ends,
+            copies,
+            ranking_cache,
+        })
     }
 }

@@ -19,6 +19,7 @@ use crate::store::Unanswerable;
 use crate::store::bits::Bits;
 use crate::store::field::Field;
 use crate::store::format::{Damaged, Extent, Layout};
+use crate::store::ranking::RankingCache;
 
 /// How many rows or values are read at a time. Their codes stay in the processor's cache.
 pub(crate) const BLOCK: usize = 16 * 1024;
@@ -244,6 +245,16 @@ impl<'s> Cells<'s> {
         Some(self.scan.fields.get(self.index)?.get_or_init(derive))
     }
 
+    /// Returns the cache of a stored table.
+    pub(super) fn ranking_cache(&self) -> Option<&'s RankingCache> {
+        self.scan.layout.map(|layout| &layout.ranking_cache)
+    }
+
+    /// Returns whether a read has failed, so that the cells since then were empty.
+    pub(super) fn has_failed(&self) -> bool {
+        self.scan.fault.get().is_some()
+    }
+
     /// Returns the number of distinct values.
     pub(crate) fn len(&self) -> u32 {
         self.extent.map_or_else(|| self.column.values.len(), |extent| extent.values)
@@ -254,6 +265,11 @@ impl<'s> Cells<'s> {
     pub(crate) fn by_row(&self, rows: &[u32]) -> Option<Self> {
         let extent = self.extent?.by_row()?;
         (*rows.last()? < extent.values).then_some(Self { extent: Some(extent), ..*self })
+    }
+
+    /// Returns the number of rows of the table.
+    pub(crate) const fn rows(&self) -> usize {
+        self.scan.rows
     }
 
     /// Returns whether every row has its own value.
@@ -281,26 +297,31 @@ impl<'s> Cells<'s> {
 
     /// Calls `visit` with each of these codes and its value.
     pub(crate) fn each(&self, codes: Range<u32>, mut visit: impl FnMut(u32, &str)) {
-        let codes = codes.start..codes.end.min(self.len());
-        let Some(extent) = self.extent else {
+        if self.extent.is_none() {
+            let codes = codes.start..codes.end.min(self.len());
             return codes.for_each(|code| visit(code, self.column.values.text(code)));
-        };
+        }
+        self.each_run(codes, |first, run| {
+            for (code, text) in (first..).zip(run.iter()) {
+                visit(code, text);
+            }
+        });
+    }
 
-        let mut buffer = Vec::new();
-        let mut spans = Vec::new();
-        let mut code = codes.start;
-        for first in codes.clone().step_by(BLOCK).map(u64::from) {
-            let last = u64::from(codes.end).min(first + BLOCK as u64);
-            let range = extent.ends_at() + 4 * first.saturating_sub(1)..extent.ends_at() + 4 * last;
-            let (ends, _) = self.scan.read(range, &mut buffer).as_chunks();
-            let mut ends = ends.iter().map(|end| u64::from(u32::from_le_bytes(*end)));
-            let mut start = if first == 0 { 0 } else { ends.next().unwrap_or(0) };
-            spans.clear();
-            spans.extend(ends.map(|end| self.checked(core::mem::replace(&mut start, end)..end)));
-            self.scan.gather(extent.text_at(), &spans, |bytes| {
-                visit(code, self.scan.utf8(bytes));
-                code += 1;
-            });
+    /// Calls `visit` with consecutive runs of the values of a stored table, each after its first
+    /// code.
+    pub(crate) fn each_run(&self, codes: Range<u32>, mut visit: impl FnMut(u32, &Values)) {
+        const RUN_VALUES: u32 = 4 * 1024;
+        const RUN_BYTES: u32 = 256 * 1024;
+
+        let mut first = codes.start;
+        loop {
+            let run = self.run(first..codes.end.min(first.saturating_add(RUN_VALUES)), RUN_BYTES);
+            if run.ends.is_empty() {
+                return;
+            }
+            visit(first, &run);
+            first += run.len();
         }
     }
 

@@ -22,6 +22,15 @@ impl Values {
         self.text.get(self.range(number)).unwrap_or_default()
     }
 
+    /// Returns the strings in order.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &str> {
+        let mut start = 0;
+        self.ends.iter().map(move |end| {
+            let end = *end as usize;
+            self.text.get(core::mem::replace(&mut start, end)..end).unwrap_or_default()
+        })
+    }
+
     /// Returns the bytes of a string, which avoids the check for character boundaries.
     #[inline]
     pub(crate) fn bytes(&self, number: u32) -> &[u8] {
@@ -49,15 +58,54 @@ impl Values {
         selected
     }
 
-    /// Keeps the texts in `order`. `positions` has each text's position there. Many texts are moved to
-    /// the end of their buffer a quarter at a time, because a copy would double their memory.
+    /// Returns the length of the longest string.
+    pub(crate) fn longest(&self) -> u32 {
+        let starts = [0].iter().chain(&self.ends);
+        starts.zip(&self.ends).map(|(start, end)| end - start).max().unwrap_or(0)
+    }
+
+    /// Keeps the texts in `order`. `positions` has each text's position there.
     pub(super) fn reorder(&mut self, order: &[u32], positions: &[u32]) {
         const COPIED_BYTES_MAX: usize = if cfg!(test) { 16 } else { 64 << 20 };
-        if self.text.len() <= COPIED_BYTES_MAX {
-            *self = self.select(order, self.text.len());
-            return;
-        }
 
+        // Unsorted texts, and timestamps that came in order, are followed only by missing values.
+        let first = order.first().copied().unwrap_or(0);
+        let consecutive =
+            order.iter().zip(first..).take_while(|(code, next)| *code == next).count();
+        let (run, others) = order.split_at(consecutive);
+
+        if let Some(last) = run.last()
+            && others.len() <= run.len() / 16
+        {
+            let moved = self.select(others, 0);
+            self.keep_range(first..last + 1);
+            for number in 0..moved.len() {
+                self.add(moved.text(number));
+            }
+        } else if self.text.len() <= COPIED_BYTES_MAX {
+            *self = self.select(order, self.text.len());
+        } else {
+            self.reorder_in_place(order, positions);
+        }
+    }
+
+    /// Drops the texts before and after a range of numbers, which is not empty.
+    fn keep_range(&mut self, numbers: Range<u32>) {
+        let start = self.range(numbers.start).start;
+        self.text.truncate(self.range(numbers.end - 1).end);
+        self.text.drain(..start);
+
+        self.ends.truncate(numbers.end as usize);
+        self.ends.drain(..numbers.start as usize);
+        let dropped_bytes = u32::try_from(start).unwrap_or_default();
+        for end in &mut self.ends {
+            *end -= dropped_bytes;
+        }
+    }
+
+    /// Moves the texts to the end of their buffer a quarter at a time, because a copy would double
+    /// their memory.
+    fn reorder_in_place(&mut self, order: &[u32], positions: &[u32]) {
         let mut bytes = core::mem::take(&mut self.text).into_bytes();
         let mut lengths = vec![0; order.len()];
         let mut ranges = Vec::new();

@@ -20,7 +20,9 @@ use crate::query::batch::renumber;
 use crate::query::has_amounts_as_text;
 use crate::schema::{ColumnRole, Meaning};
 use crate::store::Unanswerable;
+use crate::store::bits::Bits;
 use crate::store::field::Field;
+use crate::store::ranking::Ranking;
 use crate::text::kind::Kind;
 use crate::text::sentence::{Refusal, excerpt, say, sentence};
 
@@ -46,8 +48,8 @@ enum State<'s> {
     Count,
     Exact(Vec<i128>),
     Approximate(Vec<FloatSum>),
-    /// The least or greatest code.
-    Extreme(Vec<u32>),
+    /// The code of the least or greatest value.
+    Extreme(Vec<u32>, Ranking),
     Listed(Listed),
     Ratio(Box<Ratio<'s>>),
 }
@@ -108,7 +110,9 @@ impl<'s> Accumulator<'s> {
             {
                 return Err(read_as_text(&field.column));
             }
-            (Some(_), Function::Min | Function::Max) => State::Extreme(Vec::new()),
+            (Some(_), Function::Min | Function::Max) => {
+                State::Extreme(Vec::new(), Ranking::default())
+            }
         };
 
         let aggregate = Aggregate::new(input.map_or("", |input| input.field.key()), function);
@@ -124,6 +128,16 @@ impl<'s> Accumulator<'s> {
             state: State::Ratio(Box::new(Ratio::new(dividend, divisor)?)),
             by_code: Vec::new(),
         })
+    }
+
+    /// Finds the order of the values in these rows, if it is a minimum or a maximum. Returns how
+    /// many places it holds for that.
+    pub(super) fn rank_values(&mut self, rows: &Bits) -> usize {
+        let (State::Extreme(_, ranking), Some(input)) = (&mut self.state, self.input) else {
+            return 0;
+        };
+        *ranking = input.cells.ranking(rows);
+        ranking.len()
     }
 
     /// Adds the rows at some positions in a block. `ids` has the group of each, of `groups` in all.
@@ -183,9 +197,9 @@ impl<'s> Accumulator<'s> {
                 listed.add(counts, codes_below(field.column.ranked));
             }
             State::Listed(listed) => listed.add(counts, codes_below(field.column.odd_codes().end)),
-            State::Extreme(best) => {
+            State::Extreme(best, ranking) => {
                 fold(counts, best, codes_below(field.column.ranked), |best, code, is_first| {
-                    *best = if is_first { code } else { extreme(function, *best, code) };
+                    *best = if is_first { code } else { extreme(function, ranking, *best, code) };
                 });
             }
         }
@@ -292,8 +306,9 @@ impl<'s> Accumulator<'s> {
             (State::Listed(listed), Some(input)) => {
                 decimals(&listed.distinct(input, merging)?, (0, 0), None)
             }
-            (State::Extreme(best), Some(input)) => {
-                let merged = merge(&self.counts, best, merging, |a, b| extreme(function, a, b));
+            (State::Extreme(best, ranking), Some(input)) => {
+                let merged =
+                    merge(&self.counts, best, merging, |a, b| extreme(function, &ranking, a, b));
                 let codes = merged.map(|group| group.map(|(code, _)| code));
                 (cells_of(input, &codes.collect::<Vec<_>>(), room)?, input.field.value_type())
             }
@@ -410,8 +425,10 @@ fn medians(
     Ok(decimals(&tenths.collect::<Vec<_>>(), (scale, scale + 1), Some(source)))
 }
 
-fn extreme(function: Function, one: u32, other: u32) -> u32 {
-    if function == Function::Min { one.min(other) } else { one.max(other) }
+/// Returns the code of the lesser value for a minimum, and of the greater for a maximum.
+fn extreme(function: Function, ranking: &Ranking, one: u32, other: u32) -> u32 {
+    let is_less = ranking.place(one) < ranking.place(other);
+    if is_less == (function == Function::Min) { one } else { other }
 }
 
 /// Divides to [`MEAN_DECIMALS`] more decimals, and rounds half away from zero.
@@ -508,7 +525,9 @@ fn cells_of(
 
     let ranked = values.len();
     let codes = with_blank(&mut values, &codes);
-    Ok(input.field.column.with_cells(values, codes, (ranked, 0)))
+    let mut column = input.field.column.with_cells(values, codes, (ranked, 0));
+    column.sort();
+    Ok(column)
 }
 
 /// Gives the rows without a code that of a blank value, which is added if it is needed.

@@ -92,11 +92,10 @@ impl<'s> Level<'s> {
         }
 
         let Some(period) = self.period else {
-            return Ok(field.column.with_cells(
-                values,
-                codes,
-                field.column.count_classes(&first_codes),
-            ));
+            let classes = field.column.count_classes(&first_codes);
+            let mut column = field.column.with_cells(values, codes, classes);
+            column.sort();
+            return Ok(column);
         };
 
         let mut heading = Heading { name: field.column.name().to_owned(), ..Heading::default() };

@@ -3,7 +3,9 @@
 use std::io::{self, Write};
 
 use super::stream::{EMPTY, append_amounts};
-use super::{BEGINNING, ColumnHead, Extent, FieldsOf, Head, amount_width, append_codes};
+use super::{
+    BEGINNING, BEGINNING_UNSORTED, ColumnHead, Extent, FieldsOf, Head, amount_width, append_codes,
+};
 use crate::limits::PARSED_NUMBERS_MAX;
 use crate::model::column::Column;
 use crate::model::table::Table;
@@ -43,8 +45,11 @@ impl<'t> Encoder<'t> {
             copies_bytes: copies.as_ref().map(|list| list.len() as u64),
         };
         let json = serde_json::to_vec(&head).expect("texts and numbers can be written as JSON");
+
+        let has_unsorted = table.columns.iter().any(|column| column.is_unsorted);
+        let beginning = if has_unsorted { BEGINNING_UNSORTED } else { BEGINNING };
         Self {
-            head: [&BEGINNING[..], &(json.len() as u64).to_le_bytes(), &json].concat(),
+            head: [&beginning[..], &(json.len() as u64).to_le_bytes(), &json].concat(),
             columns,
             copies: copies.unwrap_or_default(),
         }
