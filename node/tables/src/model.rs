@@ -14,6 +14,7 @@ mod drift;
 pub(crate) mod exact;
 pub(crate) mod grid;
 pub(crate) mod infer;
+pub(crate) mod leftovers;
 pub(crate) mod number_kind;
 pub mod reserved_columns;
 pub(crate) mod role;

@@ -2,7 +2,7 @@
 //!
 //! The cells of the file's tables are checked first, so that a finding can name a column and a
 //! row. A second pass covers all other text, independently of the table readers and their
-//! limits. If a schema may have skipped or renamed cells, the tables are also checked as they are
+//! limits. It is left out for delimited text whose cells [show all of it](single_pass). If a schema may have skipped or renamed cells, the tables are also checked as they are
 //! read without it. docs/reference/personal-data.md describes the rules.
 //!
 //! Invariants: a part of the file that was not searched is always reported, as a finding or as a
@@ -19,10 +19,13 @@ mod lines;
 mod markup;
 mod report;
 mod sheet;
+mod single_pass;
 mod sqlite;
 pub(crate) mod tally;
 mod tar;
 mod walk;
+
+use std::collections::BTreeSet;
 
 use crate::model::table::Table;
 use crate::privacy::identity_number::candidates;
@@ -34,7 +37,7 @@ pub use findings::{Finding, findings};
 pub(crate) use legal_ids::{has_birth_date_number, has_organisation_number, lists_legal_ids};
 
 use report::{Log, Place};
-use tally::{Field, Hit, Judged, Tally};
+use tally::{CellNumbers, Field, Hit, Tally};
 
 /// The result of the privacy check of one file.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -77,8 +80,13 @@ pub struct PrivacyCheck<'a> {
     input: &'a Input<'a>,
     name: &'a str,
     has_schemas: bool,
-    /// The findings in the tables as they are read without a schema.
-    inferred: Option<(Vec<Finding>, Judged)>,
+    inferred: Option<InferredFindings>,
+}
+
+/// The findings in a file's tables as they are read without a schema.
+struct InferredFindings {
+    findings: Vec<Finding>,
+    identity_numbers: Vec<u64>,
 }
 
 impl core::fmt::Debug for PrivacyCheck<'_> {
@@ -103,9 +111,11 @@ impl<'a> PrivacyCheck<'a> {
         Self { inferred: may_differ.then(|| check.infer()), ..check }
     }
 
-    fn infer(&self) -> (Vec<Finding>, Judged) {
+    fn infer(&self) -> InferredFindings {
         let hint = Hint { name: Some(self.name), media_type: None };
-        findings::in_tables(&read_input(self.input, hint, &[]).unwrap_or_default())
+        let tables = read_input(self.input, hint, &[]).unwrap_or_default();
+        let (findings, numbers) = findings::in_tables(&tables);
+        InferredFindings { findings, identity_numbers: numbers.reported }
     }
 
     /// Checks the tables, and the rest of the file.
@@ -139,22 +149,25 @@ fn may_differ_from_inference(status: Status, dialect: &Dialect) -> bool {
 /// Reports the hidden content and the numbers that only the inferred tables reveal. A column's
 /// name can be the only evidence that its values are identity numbers.
 fn add_missed(
-    (found, judged): (Vec<Finding>, Judged),
-    cells: &Judged,
+    inferred: InferredFindings,
+    cells: &CellNumbers,
     findings: &mut Vec<Finding>,
     log: &mut Log,
 ) {
-    for finding in found.into_iter().filter(|finding| finding.column.is_none()) {
+    for finding in inferred.findings.into_iter().filter(|finding| finding.column.is_none()) {
         if findings.iter().all(|known| known.message != finding.message) {
             findings.push(Finding { table: 0, ..finding });
         }
     }
-    let missed = judged.reported().iter().filter(|number| {
-        cells.reported().binary_search(number).is_err() && !log.has_reported(**number)
-    });
-    let missed =
-        missed.map(|number| Hit { number: *number, position: 0, is_in_url: false }).collect();
-    log.add_numbers(&Place::default(), missed, None);
+
+    let mut missed = BTreeSet::from_iter(inferred.identity_numbers);
+    for number in &cells.reported {
+        missed.remove(number);
+    }
+    missed.retain(|number| !log.has_reported(*number));
+
+    let hits = missed.into_iter().map(|number| Hit { number, position: 0, is_in_url: false });
+    log.add_numbers(&Place::default(), hits.collect(), None);
 }
 
 /// Returns whether a text, such as a description or a name, has a personal identity number.

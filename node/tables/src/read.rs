@@ -69,12 +69,16 @@ pub fn read_with(
     hint: Hint<'_>,
     schemas: &[TableSchema],
 ) -> Result<Vec<Table>, Unreadable> {
-    read_input(&bytes.into(), hint, schemas).map(sorted)
+    read_input(&bytes.into(), hint, schemas).map(finished)
 }
 
-/// Sorts every column, as [`Column::different`](crate::Column::different) promises to other crates.
-fn sorted(mut tables: Vec<Table>) -> Vec<Table> {
-    tables.iter_mut().flat_map(|table| &mut table.columns).for_each(Column::sort);
+/// Prepares tables for a caller that keeps them in memory. Every column is sorted, as
+/// [`Column::different`] promises, and the file's text is dropped.
+fn finished(mut tables: Vec<Table>) -> Vec<Table> {
+    for table in &mut tables {
+        table.columns.iter_mut().for_each(Column::sort);
+        table.leftovers.give_up();
+    }
     tables
 }
 
@@ -120,7 +124,7 @@ pub fn read_cells(bytes: &[u8]) -> Result<Vec<Table>, Unreadable> {
 
     let budget = UnpackBudget::of(bytes.len());
     let tables = file(bytes, Hint::default(), false, &budget, &Dialects::without_layout())?;
-    Ok(sorted(tables))
+    Ok(finished(tables))
 }
 
 /// Detects the encoding of a text file and decodes it. Returns `None` if it is not text.
@@ -238,7 +242,7 @@ fn plain(bytes: &[u8], hint: Hint<'_>, dialects: &Dialects) -> Result<Vec<Table>
 }
 
 /// Returns whether the beginning of a file without NUL bytes leaves no other format than delimited text.
-fn is_delimited(bytes: &[u8], text: &str) -> bool {
+pub(crate) fn is_delimited(bytes: &[u8], text: &str) -> bool {
     let begin = text.trim_start();
     known_form(bytes).is_none()
         && bytes.iter().take(8).all(|byte| *byte >= b'\t')
@@ -263,7 +267,12 @@ fn parse_text(text: &str, hint: Hint<'_>, dialects: &Dialects) -> Result<Vec<Tab
     } else if is_markup(begin) {
         marked_up(begin, dialects)
     } else {
-        Ok(vec![separated::read(without_code_fence(file), dialects.of(""))?])
+        let text = without_code_fence(file);
+        let mut table = separated::read(text, dialects.of(""))?;
+        if text.len() < file.len() {
+            table.leftovers.give_up();
+        }
+        Ok(vec![table])
     }
 }
 

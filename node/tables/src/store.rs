@@ -30,7 +30,7 @@ use scan::Scan;
 
 use crate::limits::LOADED_BYTES_MAX;
 use crate::model::column::{Column, Values};
-use crate::model::table::{BrokenRows, Table};
+use crate::model::table::Table;
 use crate::schema::TableSchema;
 use crate::store::field::Field;
 use crate::store::format::Layout;
@@ -262,8 +262,7 @@ impl Table {
             warnings: self.warnings.clone(),
             hidden: self.hidden.clone(),
             head: self.head.clone(),
-            row_numbers: Vec::new(),
-            broken_rows: BrokenRows::default(),
+            ..Self::empty()
         }
     }
 }

@@ -31,6 +31,8 @@ pub(crate) struct Draft {
     pub(crate) codes: Codes,
     /// In a format with typed cells: whether a cell of type text begins like a number.
     pub(crate) has_numbers_as_text: bool,
+    /// Whether [`normalise`] has changed one of its cells.
+    pub(crate) has_normalised_cells: bool,
 }
 
 /// The decimal mark that a file's format implies.
@@ -99,6 +101,7 @@ impl Draft {
 
     #[cold]
     fn number_normalised(&mut self, text: &str) -> u32 {
+        self.has_normalised_cells = true;
         let found = self.known.find(self.known.hash(text), text, &self.values);
         found.unwrap_or_else(|vacancy| self.add(vacancy, text))
     }

@@ -14,6 +14,7 @@ use crate::limits::{COLUMNS_MAX, NOTES_MAX};
 use crate::model::column::{Column, Heading};
 use crate::model::grid::{Grid, Marks};
 use crate::model::infer::{Evidence, Origin, Stated};
+use crate::model::leftovers::Leftovers;
 use crate::schema::{ChartChoice, Dialect, Status};
 use crate::text::sentence::{Sentence, is_blank, say, sentence};
 use crate::text::warning::{Warning, WarningCode};
@@ -40,6 +41,7 @@ pub struct Table {
     pub(crate) head: Vec<HeadRow>,
     pub(crate) row_numbers: Vec<usize>,
     pub(crate) broken_rows: BrokenRows,
+    pub(crate) leftovers: Leftovers,
 }
 
 /// The index of each row that had the wrong number of cells, and its number in the file. They describe
@@ -179,6 +181,7 @@ impl Table {
 
     /// Names a table after the member of an archive that it was read from.
     pub(crate) fn within(mut self, member: &str) -> Self {
+        self.leftovers.give_up();
         self.source = match self.source.as_str() {
             "" => member.to_owned(),
             inner => format!("{member}/{inner}"),
@@ -225,6 +228,7 @@ impl Table {
             head: Vec::new(),
             row_numbers: Vec::new(),
             broken_rows: BrokenRows::default(),
+            leftovers: Leftovers::default(),
         }
     }
 

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::model::column::Column;
 use crate::model::table::{Hidden, Table};
 use crate::privacy::mask_identity_numbers;
-use crate::privacy::tally::{Field, Judged, Sieve, Tally};
+use crate::privacy::tally::{CellNumbers, Field, Hit, Sieve, Tally};
 use crate::text::kind::Kind;
 use crate::text::sentence::{Sentence, excerpt, say, sentence};
 
@@ -33,14 +33,13 @@ pub fn findings(tables: &[Table]) -> Vec<Finding> {
 }
 
 /// Returns the findings in the tables, and the numbers in their cells.
-pub(crate) fn in_tables(tables: &[Table]) -> (Vec<Finding>, Judged) {
+pub(crate) fn in_tables(tables: &[Table]) -> (Vec<Finding>, CellNumbers) {
     let mut findings = Vec::new();
-    let mut reported = Vec::new();
-    let mut seen = Vec::new();
+    let mut numbers = CellNumbers::default();
     for (index, table) in tables.iter().enumerate() {
         let columns = table.columns.iter().filter(|column| column.kind() != Kind::Geometry);
-        findings
-            .extend(columns.filter_map(|column| persons(index, column, &mut reported, &mut seen)));
+        findings.extend(columns.filter_map(|column| in_column(index, column, &mut numbers)));
+
         let title = excerpt(&mask_identity_numbers(table.title().unwrap_or_default()));
         findings.extend(table.hidden().iter().map(|hidden| Finding {
             table: index,
@@ -53,7 +52,7 @@ pub(crate) fn in_tables(tables: &[Table]) -> (Vec<Finding>, Judged) {
             ),
         }));
     }
-    (findings, Judged::new(reported, seen))
+    (findings, numbers)
 }
 
 fn found_hidden(hidden: &Hidden, title: &str) -> Sentence {
@@ -82,34 +81,36 @@ fn found_hidden(hidden: &Hidden, title: &str) -> Sentence {
 
 /// Flags each distinct value of a column that has an identity number, or returns `None` if none has.
 pub(crate) fn values_with_identity_numbers(column: &Column) -> Option<Vec<bool>> {
-    flag_values(column, Tally::default(), &mut Vec::new())
+    flag_values(column, &search_values(column, Tally::default()))
 }
 
-fn flag_values(
-    column: &Column,
-    mut tally: Tally<'_>,
-    reported: &mut Vec<u64>,
-) -> Option<Vec<bool>> {
+/// Searches each distinct value once, in the order of the rows. A hit's position is its code.
+fn search_values(column: &Column, mut tally: Tally<'_>) -> Vec<Hit> {
     let field = Field { name: column.name(), ..Field::default() };
     let sieve = Sieve::of(field.name);
-    let mut flags: Vec<bool> = column.different().map(|text| sieve.passes(text)).collect();
-    let mut left = flags.iter().filter(|flag| **flag).count();
+    let mut is_unsearched: Vec<bool> = column.different().map(|text| sieve.passes(text)).collect();
+    let mut unsearched = is_unsearched.iter().filter(|flag| **flag).count();
 
-    // Each value is searched once, in the order of the rows.
     for code in column.codes.iter() {
-        if left == 0 {
+        if unsearched == 0 {
             break;
         }
-        if flags.get_mut(code as usize).is_some_and(core::mem::take) {
+        if is_unsearched.get_mut(code as usize).is_some_and(core::mem::take) {
             tally.add_sifted(column.values.text(code), field, code as usize);
-            left -= 1;
+            unsearched -= 1;
         }
     }
+    tally.finish()
+}
 
-    let hits = Some(tally.finish()).filter(|hits| !hits.is_empty())?;
-    flags.fill(false);
+/// Flags the distinct values that have hits, or returns `None` if there are none.
+fn flag_values(column: &Column, hits: &[Hit]) -> Option<Vec<bool>> {
+    if hits.is_empty() {
+        return None;
+    }
+
+    let mut flags = vec![false; column.values.ends.len()];
     for hit in hits {
-        reported.push(hit.number);
         if let Some(flag) = flags.get_mut(hit.position) {
             *flag = true;
         }
@@ -117,14 +118,12 @@ fn flag_values(
     Some(flags)
 }
 
-/// Finds identity numbers in a column. Appends them to `reported`, and other numbers to `seen`.
-fn persons(
-    table: usize,
-    column: &Column,
-    reported: &mut Vec<u64>,
-    seen: &mut Vec<u64>,
-) -> Option<Finding> {
-    let flags = flag_values(column, Tally::recording(seen), reported)?;
+/// Finds identity numbers in a column of the table with this index, and records all its numbers.
+fn in_column(table: usize, column: &Column, numbers: &mut CellNumbers) -> Option<Finding> {
+    let hits = search_values(column, Tally::recording(numbers));
+    numbers.reported.extend(hits.iter().map(|hit| hit.number));
+
+    let flags = flag_values(column, &hits)?;
     let is_one = |code: u32| flags.get(code as usize).copied().unwrap_or_default();
     let first = column.codes.iter().position(is_one)? + 1;
     let count = column.codes.iter().filter(|code| is_one(*code)).count();

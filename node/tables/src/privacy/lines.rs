@@ -30,6 +30,16 @@ impl Lines {
         }
     }
 
+    /// Returns whether it splits lines at this delimiter. `None` stands for a single column.
+    pub(super) fn splits_at(&self, delimiter: Option<char>) -> bool {
+        char::from(self.delimiter) == delimiter.unwrap_or('\n')
+    }
+
+    /// Returns whether it has met a heading that makes every valid number below it count.
+    pub(super) fn has_person_heading(&self) -> bool {
+        self.headings.iter().any(|(name, _)| Label::of_name(name) == Some(Label::Person))
+    }
+
     /// Returns how many bytes were searched. The next piece must begin with the others.
     pub(super) fn search(&mut self, text: &str, is_last: bool, tally: &mut Tally<'_>) -> usize {
         let bytes = text.as_bytes();
@@ -59,12 +69,12 @@ impl Lines {
 
             let (name, sieve) = headings
                 .get(index)
-                .map_or(("", Sieve::UNNAMED), |(name, sieve)| (name.as_str(), *sieve));
+                .map_or(("", Sieve::UNLABELLED), |(name, sieve)| (name.as_str(), *sieve));
             if sieve.passes(cell) {
                 tally.add_sifted(cell, Field { name, index, is_technical: false }, offset + start);
             }
             if row < HEAD_ROWS && index < COLUMNS_MAX && name.is_empty() && is_heading(cell) {
-                headings.resize(headings.len().max(index + 1), (String::new(), Sieve::UNNAMED));
+                headings.resize(headings.len().max(index + 1), (String::new(), Sieve::UNLABELLED));
                 if let Some(heading) = headings.get_mut(index) {
                     *heading = (cell.to_owned(), Sieve::of(cell));
                 }
@@ -92,7 +102,9 @@ fn is_heading(cell: &str) -> bool {
         && Label::of_name(cell).is_some()
 }
 
-fn ends_inside_number(cell: &str) -> bool {
+/// Returns whether a cell ends with the date and the dash of a number that may go on in the next line.
+#[inline]
+pub(super) fn ends_inside_number(cell: &str) -> bool {
     let cell = cell.strip_suffix('\r').unwrap_or(cell);
     let date = cell.strip_suffix(['-', '–']).and_then(|date| date.as_bytes().last_chunk::<6>());
     date.is_some_and(|date| date.iter().all(u8::is_ascii_digit))

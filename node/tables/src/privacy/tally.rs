@@ -55,19 +55,14 @@ pub(crate) struct Sieve {
 }
 
 impl Sieve {
-    /// The sieve for a field without a name.
-    pub(super) const UNNAMED: Self = Self { short_from: 11 };
+    /// The sieve for a field whose name is no label of persons. The shortest label has three letters.
+    pub(super) const UNLABELLED: Self = Self { short_from: 10 };
 
     /// A sieve that suits a field of any name.
     const WIDEST: Self = Self { short_from: 7 };
 
     pub(crate) fn of(name: &str) -> Self {
-        match Label::of_name(name) {
-            _ if name.is_empty() => Self::UNNAMED,
-            Some(Label::Person) => Self::WIDEST,
-            // The shortest label has three letters.
-            _ => Self { short_from: 10 },
-        }
+        if Label::of_name(name) == Some(Label::Person) { Self::WIDEST } else { Self::UNLABELLED }
     }
 
     /// Returns `false` only if adding the text to a [`Tally`] would change nothing.
@@ -87,27 +82,47 @@ pub(crate) struct Hit {
     pub(crate) is_in_url: bool,
 }
 
-/// The numbers in the cells of a file's tables, which the second pass does not judge again.
+/// The numbers in the cells of a file's tables.
+#[derive(Debug, Default)]
+pub(crate) struct CellNumbers {
+    /// The identity numbers.
+    pub(super) reported: Vec<u64>,
+    /// The [keys](Judged::key) of the other numbers that were judged, by their validity.
+    valid: Vec<u64>,
+    invalid: Vec<u64>,
+    /// Whether a valid number in a URL was left for the second pass, which warns of those.
+    pub(super) has_number_in_url: bool,
+}
+
+impl CellNumbers {
+    /// Returns all of them, for a second pass.
+    pub(super) fn judged(&self) -> Judged {
+        Judged::new(&self.reported, self.valid.iter().chain(&self.invalid))
+    }
+
+    /// Returns only the valid ones, which are far fewer. That is enough to find a new valid number.
+    pub(super) fn judged_valid(&self) -> Judged {
+        Judged::new(&self.reported, self.valid.iter())
+    }
+}
+
+/// The numbers that the second pass does not judge again.
 #[derive(Debug, Default)]
 pub(crate) struct Judged {
     /// Sorted.
     reported: Vec<u64>,
-    /// Each number is doubled, plus one if its spelling was distinctive.
     seen: HashSet<u64, RandomState>,
 }
 
 impl Judged {
-    pub(crate) fn new(mut reported: Vec<u64>, seen: Vec<u64>) -> Self {
+    fn new<'n>(reported: &[u64], seen: impl Iterator<Item = &'n u64>) -> Self {
+        let mut reported = reported.to_vec();
         reported.sort_unstable();
         reported.dedup();
-        Self { reported, seen: seen.into_iter().collect() }
+        Self { reported, seen: seen.copied().collect() }
     }
 
-    /// Returns the identity numbers, sorted.
-    pub(super) fn reported(&self) -> &[u64] {
-        &self.reported
-    }
-
+    /// Returns a number doubled, plus one if its spelling is distinctive.
     fn key(candidate: &Candidate) -> u64 {
         candidate.number * 2 + u64::from(candidate.spelling == Spelling::Distinctive)
     }
@@ -122,20 +137,23 @@ pub(crate) struct Tally<'a> {
     judged: Option<&'a Judged>,
     /// Whether the text includes the cells that were judged.
     has_cells: bool,
-    /// Every number so far, if the caller builds a [`Judged`].
-    record: Option<&'a mut Vec<u64>>,
+    /// Where the numbers of a table's cells are recorded.
+    record: Option<&'a mut CellNumbers>,
     groups: BTreeMap<GroupKey, Group>,
-    /// A repeated number is no new evidence, so each is counted once in its field.
-    distinct: HashSet<(u64, Spelling, u64), RandomState>,
+    /// A repeated number is no new evidence, so each is counted once in its field. Hashes of the
+    /// field, the spelling and the number take a third of the memory, and fit the processor's cache.
+    distinct: HashSet<u64, RandomState>,
     field_hasher: foldhash::quality::RandomState,
     /// The latest name of a field that had a valid number, and the label in it.
     named: (String, Option<Label>),
     hits: Vec<Hit>,
+    /// Whether any valid number was counted, even if it turns out to be valid by chance.
+    pub(super) has_valid_number: bool,
 }
 
 impl<'a> Tally<'a> {
     /// Creates a tally that appends the numbers it sees to `record`.
-    pub(crate) fn recording(record: &'a mut Vec<u64>) -> Self {
+    pub(crate) fn recording(record: &'a mut CellNumbers) -> Self {
         Self { record: Some(record), ..Self::default() }
     }
 
@@ -146,7 +164,7 @@ impl<'a> Tally<'a> {
 
     /// Adds the numbers in a text.
     pub(crate) fn add(&mut self, text: &str, field: Field<'_>, position: usize) {
-        let sieve = if field.name.is_empty() { Sieve::UNNAMED } else { Sieve::WIDEST };
+        let sieve = if field.name.is_empty() { Sieve::UNLABELLED } else { Sieve::WIDEST };
         if sieve.passes(text) {
             self.add_sifted(text, field, position);
         }
@@ -162,66 +180,89 @@ impl<'a> Tally<'a> {
         }
     }
 
-    fn add_candidate(&mut self, one: &Candidate, before: &[u8], field: Field<'_>, position: usize) {
-        let is_distinctive = one.spelling == Spelling::Distinctive;
+    fn add_candidate(
+        &mut self,
+        candidate: &Candidate,
+        before: &[u8],
+        field: Field<'_>,
+        position: usize,
+    ) {
+        let is_distinctive = candidate.spelling == Spelling::Distinctive;
         // The hyphen joins a registry's prefix to its own number.
         let is_case_number =
             before.last_chunk::<4>().is_some_and(|end| end.eq_ignore_ascii_case(b"dnr-"));
-        if is_case_number || (is_distinctive && !one.has_date) {
+        if is_case_number || (is_distinctive && !candidate.has_date) {
             return;
         }
+
         let mut is_dismissed = false;
         if let Some(judged) = self.judged {
-            let is_reported = one.has_date && judged.reported.binary_search(&one.number).is_ok();
+            let is_reported =
+                candidate.has_date && judged.reported.binary_search(&candidate.number).is_ok();
             if is_reported && self.has_cells {
                 return;
             }
-            is_dismissed = !is_reported && judged.seen.contains(&Judged::key(one));
+            is_dismissed = !is_reported && judged.seen.contains(&Judged::key(candidate));
         }
 
-        let mut label = None;
-        if one.is_valid() {
-            label = Label::before(before).or_else(|| self.label(field.name));
-        }
+        let is_valid = candidate.is_valid();
+        let label =
+            if is_valid { Label::before(before).or_else(|| self.label(field.name)) } else { None };
         let is_in_url = label != Some(Label::Person) && ends_inside_url(before);
         // The second pass warns of these, so they must not be recorded as judged.
-        if is_in_url && self.record.is_some() {
+        if is_in_url && let Some(record) = &mut self.record {
+            record.has_number_in_url |= is_valid && candidate.spelling != Spelling::Short;
             return;
         }
 
-        let hit = one.is_valid().then_some(Hit { number: one.number, position, is_in_url });
-        if label == Some(Label::Person) || (is_distinctive && one.recent_year.is_none()) {
+        let hit = is_valid.then_some(Hit { number: candidate.number, position, is_in_url });
+        if label == Some(Label::Person) || (is_distinctive && candidate.recent_year.is_none()) {
+            self.has_valid_number |= is_valid;
             return self.hits.extend(hit);
         }
-        if is_dismissed || one.spelling == Spelling::Short {
+        if is_dismissed || candidate.spelling == Spelling::Short {
             return;
         }
+
+        self.has_valid_number |= is_valid;
         if let Some(record) = &mut self.record {
-            record.push(Judged::key(one));
+            let keys = if is_valid { &mut record.valid } else { &mut record.invalid };
+            keys.push(Judged::key(candidate));
         }
-        if self.distinct.len() == PRIVACY_SAMPLE_MAX {
-            self.judge();
-        }
+
         let field_key = self.field_hasher.hash_one((field.name, field.index, is_in_url));
-        let series = match one.spelling {
-            Spelling::Distinctive => one.recent_year,
-            Spelling::Twelve => one.recent_year.map(|_| 0),
-            _ => None,
-        };
-        let mut key = (field_key, one.spelling, series, last_word(before));
-        if self.groups.len() >= PRIVACY_GROUPS_MAX && !self.groups.contains_key(&key) {
-            key = (0, one.spelling, series, 0);
-        }
-        let group = self.groups.entry(key).or_default();
-        if self.distinct.insert((field_key, one.spelling, one.number)) {
-            group.count(one);
-        }
+        let group = self.count_in_group(candidate, field_key, last_word(before));
         if let Some(hit) = hit {
             group.hits.push(hit);
             group.has_plain |=
-                !one.is_ambiguous && !field.is_technical && label != Some(Label::Other);
+                !candidate.is_ambiguous && !field.is_technical && label != Some(Label::Other);
             group.has_organisation_label |= label == Some(Label::Organisation);
         }
+    }
+
+    /// Counts a number among those of its field that are written alike after the same word.
+    fn count_in_group(&mut self, candidate: &Candidate, field_key: u64, word: u64) -> &mut Group {
+        if self.distinct.len() == PRIVACY_SAMPLE_MAX {
+            self.judge();
+        }
+
+        let series = match candidate.spelling {
+            Spelling::Distinctive => candidate.recent_year,
+            Spelling::Twelve => candidate.recent_year.map(|_| 0),
+            _ => None,
+        };
+        let mut key = (field_key, candidate.spelling, series, word);
+        if self.groups.len() >= PRIVACY_GROUPS_MAX && !self.groups.contains_key(&key) {
+            key = (0, candidate.spelling, series, 0);
+        }
+
+        let group = self.groups.entry(key).or_default();
+        let identity =
+            self.field_hasher.hash_one((field_key, candidate.spelling, candidate.number));
+        if self.distinct.insert(identity) {
+            group.count(candidate);
+        }
+        group
     }
 
     fn label(&mut self, name: &str) -> Option<Label> {

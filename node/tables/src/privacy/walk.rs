@@ -9,8 +9,8 @@ use flate2::bufread::GzDecoder;
 use super::dbase::DbaseFile;
 use super::markup::Dialect;
 use super::report::{Gap, Log, Place};
-use super::tally::{Field, Judged, Tally};
-use super::{binary, has_identity_number, json, lines, markup, sheet, sqlite, tar};
+use super::tally::{CellNumbers, Field, Judged, Tally};
+use super::{binary, has_identity_number, json, lines, markup, sheet, single_pass, sqlite, tar};
 use crate::limits::{COLUMNS_MAX, PRIVACY_DEPTH_MAX, PRIVACY_PARTS_MAX};
 use crate::model::table::Table;
 use crate::read::geopackage::database;
@@ -40,16 +40,33 @@ const OFFICE_PARTS: [&str; 5] = [
     "ppt/presentation.xml",
 ];
 
-/// Searches a file and its name. `cells` are the numbers that were judged in its `tables`.
-pub(super) fn search(input: &Input<'_>, name: &str, tables: &[Table], cells: &Judged) -> Log {
+/// The first bytes of a gzip file.
+const GZIP_SIGNATURE: [u8; 2] = [0x1f, 0x8b];
+
+/// Searches a file and its name. `numbers` are those in the cells of its `tables`.
+pub(super) fn search(
+    input: &Input<'_>,
+    name: &str,
+    tables: &[Table],
+    numbers: &CellNumbers,
+) -> Log {
+    let is_text_searched = single_pass::is_enough(tables, numbers);
+    let is_gzip = input.ends().starts_with(&GZIP_SIGNATURE);
+    let cells = if is_text_searched && !is_gzip { Judged::default() } else { numbers.judged() };
+
     let room = UnpackBudget::of(input.length);
-    let mut walk = Walk { room: &room, tables, cells, parts: 0, log: Log::default() };
+    let mut walk = Walk { room: &room, tables, cells: &cells, parts: 0, log: Log::default() };
     if has_identity_number(name) {
         walk.log.add_file_name();
     }
+
     let place = Place::default();
     let part = SearchedFile { name, place, depth: 0, has_cells: true, package: None };
-    if input.is_streamed() && is_parquet(&input.ends()) {
+    if is_text_searched {
+        if is_gzip {
+            walk.gzip_header(input.whole(), &part);
+        }
+    } else if input.is_streamed() && is_parquet(&input.ends()) {
         walk.parquet(input, &part);
     } else if walk.pieces(input, &part).is_none() {
         walk.file(input.whole(), &part);
@@ -286,15 +303,19 @@ impl<'a> Walk<'a> {
         self.file(end.and_then(|end| bytes.get(..=end)).unwrap_or(&bytes), part);
     }
 
-    fn gzip(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
+    /// Searches the original file name and the comment that a gzip file's header may hold.
+    fn gzip_header(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
         let decoder = GzDecoder::new(bytes);
-        // The header may hold the original file name and a comment, which are searched too.
         let header = decoder.header().map(|header| [header.filename(), header.comment()]);
         let mut names = self.tally(part);
         for name in header.into_iter().flatten().flatten() {
             names.add(&String::from_utf8_lossy(name), Field::default(), 0);
         }
         self.log.add_numbers(&part.place.names(), names.finish(), None);
+    }
+
+    fn gzip(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
+        self.gzip_header(bytes, part);
 
         // The content is named like the file without its last extension, such as `.gz`.
         let name = part.name.rsplit_once('.').map_or("", |(stem, _)| stem);
@@ -413,7 +434,7 @@ fn is_parquet(bytes: &[u8]) -> bool {
     bytes.starts_with(b"PAR1") && bytes.ends_with(b"PAR1")
 }
 
-fn is_encoded(start: &str) -> bool {
+pub(super) fn is_encoded(start: &str) -> bool {
     ENCODED.iter().any(|signature| start.starts_with(signature))
 }
 

@@ -303,6 +303,8 @@ pub(crate) struct Rows<'a> {
     pub(crate) has_open_quote: bool,
     /// How many further lines a row took in, because a later cell closed an unclosed quotation mark.
     pub(crate) merged_lines: usize,
+    /// How many cells of the last row had a line break, an escape or a quotation mark inside.
+    pub(crate) irregular_cells: usize,
     /// Whether a cell had a quotation mark that was neither doubled nor escaped.
     has_stray_quote: bool,
     /// Whether an unquoted cell began directly after a delimiter.
@@ -327,6 +329,7 @@ impl<'a> Rows<'a> {
             closing: None,
             has_open_quote: false,
             merged_lines: 0,
+            irregular_cells: 0,
             has_stray_quote: false,
             has_unspaced_cell: false,
             unspaced_quotes: 0,
@@ -368,6 +371,7 @@ impl<'a> Rows<'a> {
     /// Reads the next row into `cells`. Returns whether there was one.
     pub(crate) fn read(&mut self, cells: &mut Vec<Cow<'a, str>>) -> bool {
         cells.clear();
+        self.irregular_cells = 0;
         if self.at >= self.text.len() {
             return false;
         }
@@ -384,6 +388,7 @@ impl<'a> Rows<'a> {
                 Some(cell) if is_kept => cells.push(cell.into()),
                 Some(_) => {}
                 None => {
+                    self.irregular_cells += 1;
                     let cell = self.cell();
                     if is_kept {
                         cells.push(cell);

@@ -22,6 +22,7 @@ use core::ops::Range;
 
 use crate::limits::{BROKEN_ROWS_MAX, HEAD_PREVIEW_CELLS, HEAD_PREVIEW_CHARS, HEAD_PREVIEW_ROWS};
 use crate::model::grid::{Grid, Marks};
+use crate::model::leftovers::Leftovers;
 use crate::model::table::{BrokenRows, HeadRow, Table};
 use crate::schema::Dialect;
 use crate::text::sentence::{Sentence, excerpt, say, sentence};
@@ -55,6 +56,8 @@ pub(crate) struct SheetContext {
     pub(crate) below: Vec<String>,
     /// For delimited text: how many cells each row has, including empty ones.
     pub(crate) lengths: Vec<u16>,
+    /// For delimited text: the leftovers so far.
+    pub(crate) leftovers: Leftovers,
 }
 
 /// Where the parts of a table are, as rows of its grid.
@@ -95,6 +98,7 @@ pub(crate) fn table(grid: Grid, mut around: SheetContext) -> Option<Table> {
     if grid.rows <= around.above.len() {
         return None;
     }
+
     let mut doubts = Vec::new();
     let mut shapes = Vec::new();
     let mut head = first_rows(&grid);
@@ -103,9 +107,11 @@ pub(crate) fn table(grid: Grid, mut around: SheetContext) -> Option<Table> {
         let last = head.last().map(|row| row.number);
         head.extend(first_rows(&grid).into_iter().filter(|row| Some(row.number) > last));
     }
+
     let sheet = Sheet::new(&grid, around.above.len());
     let layout = resolve::layout(&sheet, &around.dialect, &mut doubts);
     let (rows, repeated) = checks::data_rows(&sheet, &layout);
+
     doubts.extend(checks::doubts(&sheet, &layout, &around, &repeated));
     let is_stacked = doubts.iter().any(|doubt| matches!(doubt, doubt::Doubt::OtherTable(_)));
     if !around.dialect.keeps_places && !is_stacked {
@@ -113,6 +119,7 @@ pub(crate) fn table(grid: Grid, mut around: SheetContext) -> Option<Table> {
     }
     let mut warnings: Vec<_> = doubts.iter().map(|doubt| doubt.warning(&grid)).collect();
     warnings.extend(shapes.iter().map(|shape| shape.warning(&grid)));
+
     let mut headings = names::headings(&grid, &layout);
     if around.dialect.keeps_places {
         // An empty column is kept only if it has a name.
@@ -120,12 +127,16 @@ pub(crate) fn table(grid: Grid, mut around: SheetContext) -> Option<Table> {
             heading.name = format!("column_{number}");
         }
     }
-    let (title, notes) = title_and_notes(&grid, &layout, around.name, &around.above);
+
+    add_leftover_cells(&mut around, &grid, &layout, &repeated);
+    let (title, mut notes) = title_and_notes(&grid, &layout, around.name, &around.above);
+    notes.extend(notes_below(&around.below));
     let dialect = Dialect {
-        range: around.dialect.range.clone(),
-        label_below_range: around.dialect.label_below_range.clone(),
+        range: around.dialect.range,
+        label_below_range: around.dialect.label_below_range,
         ..layout.dialect(&sheet)
     };
+
     let numbered: &[usize] = if around.dialect.keeps_places { &rows } else { &[] };
     let row_numbers = numbered.iter().map(|row| grid.row_number(*row)).collect();
     let broken = broken_rows::find(&layout, &around.lengths)
@@ -138,28 +149,57 @@ pub(crate) fn table(grid: Grid, mut around: SheetContext) -> Option<Table> {
     table.head = head;
     table.row_numbers = row_numbers;
     table.broken_rows = broken;
-    for note in notes.into_iter().chain(notes_below(&around.below)) {
+    table.leftovers = around.leftovers;
+
+    notes.extend(notes_on_shape(&table, repeated.len()));
+    for note in notes {
         table.note(note);
-    }
-    if let Some(range) = around.dialect.range {
-        table.note(sentence!(
-            "Tabellen är cellerna {range}. Övriga celler finns bara i den nedladdade filen.",
-            "The table is the cells {range}. Any other cells are only in the downloaded file."
-        ));
-    }
-    if table.columns().len() == 1 {
-        table.note(say("Filen har bara en kolumn.", "The file has only one column."));
-    }
-    if let count @ 1.. = repeated.len() {
-        table.note(sentence!(
-            "Raden med kolumnernas namn upprepas {count} gånger och räknas inte som data.",
-            "The header row is repeated {count} times and is not counted as data."
-        ));
     }
     for warning in warnings {
         table.warn(warning);
     }
     Some(table)
+}
+
+/// Adds the cells of the rows that are not data to the leftovers, if the grid has all cells as they
+/// were written.
+fn add_leftover_cells(around: &mut SheetContext, grid: &Grid, layout: &Layout, repeated: &[usize]) {
+    let lacks_cells = grid.is_cut || grid.is_narrowed || around.dialect.range.is_some();
+    if lacks_cells || grid.drafts.iter().any(|draft| draft.has_normalised_cells) {
+        around.leftovers.give_up();
+    }
+
+    let above = 0..layout.data.start;
+    let below = layout.data.end..grid.rows;
+    for row in above.chain(below).chain(repeated.iter().copied()) {
+        if !around.leftovers.is_complete {
+            return;
+        }
+        for draft in &grid.drafts {
+            around.leftovers.add_cell(draft.text(row));
+        }
+    }
+}
+
+/// Returns the notes on a table's range, on a lone column and on repeated header rows.
+fn notes_on_shape(table: &Table, repeated_headers: usize) -> Vec<Sentence> {
+    let mut notes = Vec::new();
+    if let Some(range) = &table.dialect.range {
+        notes.push(sentence!(
+            "Tabellen är cellerna {range}. Övriga celler finns bara i den nedladdade filen.",
+            "The table is the cells {range}. Any other cells are only in the downloaded file."
+        ));
+    }
+    if table.columns().len() == 1 {
+        notes.push(say("Filen har bara en kolumn.", "The file has only one column."));
+    }
+    if repeated_headers > 0 {
+        notes.push(sentence!(
+            "Raden med kolumnernas namn upprepas {repeated_headers} gånger och räknas inte som data.",
+            "The header row is repeated {repeated_headers} times and is not counted as data."
+        ));
+    }
+    notes
 }
 
 /// Returns the notes that quote the lines below a table.

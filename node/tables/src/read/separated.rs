@@ -10,6 +10,7 @@ use super::input::Input;
 use super::layout::{self, SheetContext};
 use crate::limits::CELL_LINES_MAX;
 use crate::model::grid::{Block, Grid, GridBudget, Marks};
+use crate::model::leftovers::Leftovers;
 use crate::model::table::Table;
 use crate::schema::Dialect;
 use crate::text::sentence::{Refusal, is_blank, say, sentence};
@@ -34,13 +35,19 @@ pub(super) fn read(file: &str, dialect: Dialect) -> Result<Table, Refusal> {
         && let Some(lines) = delimited::unwrapped(parts.body)
     {
         let file = [parts.preamble, &lines].concat();
-        return read_parts(&preamble::split(&file, stated), dialect);
+        let mut table = read_parts(&file, &preamble::split(&file, stated), dialect)?;
+        table.leftovers.give_up();
+        return Ok(table);
     }
-    read_parts(&parts, dialect)
+    read_parts(file, &parts, dialect)
 }
 
-fn read_parts(parts: &Parts<'_>, dialect: Dialect) -> Result<Table, Refusal> {
-    let mut reader = Reader::new(parts, dialect, parts.preamble.len() + parts.body.len());
+fn read_parts(file: &str, parts: &Parts<'_>, dialect: Dialect) -> Result<Table, Refusal> {
+    let mut reader = Reader::new(file, parts, dialect, file.len());
+    // A cell that has only NUL padding is dropped, and the privacy check may take the file as binary.
+    if file.contains('\0') {
+        reader.around.leftovers.give_up();
+    }
     reader.add_rows(parts.body, true);
     reader.finish()
 }
@@ -53,7 +60,7 @@ pub(super) fn read_pieces(input: &Input<'_>, dialect: &Dialect) -> Option<Table>
         return None;
     }
 
-    let mut reader = Reader::new(&parts, dialect.clone(), input.length);
+    let mut reader = Reader::new(&pieces.text, &parts, dialect.clone(), input.length);
     let mut start = parts.preamble.len();
     // A legacy encoding grows when it is decoded.
     reader.grid.left.add_bytes(input.length);
@@ -99,8 +106,9 @@ struct Reader {
 }
 
 impl Reader {
-    /// Chooses the syntax and reads the preamble. `parts` may be only the start of `length` bytes.
-    fn new(parts: &Parts<'_>, dialect: Dialect, length: usize) -> Self {
+    /// Chooses the syntax and reads the preamble. `text` is split into `parts`, and may be only the
+    /// start of `length` bytes.
+    fn new(text: &str, parts: &Parts<'_>, dialect: Dialect, length: usize) -> Self {
         let mut warnings = Vec::new();
         let mut syntax = Syntax::new(choose_delimiter(parts, dialect.delimiter, &mut warnings));
         syntax.backslash_escapes =
@@ -118,7 +126,10 @@ impl Reader {
         let delimiter_doubt =
             if dialect.delimiter.is_none() { delimiter_doubt(parts.body, syntax) } else { None };
 
-        let mut around = SheetContext { marks, dialect, ..SheetContext::default() };
+        let mut leftovers = Leftovers::new(text, length, syntax.delimiter);
+        leftovers.add_lines(parts.preamble);
+
+        let mut around = SheetContext { marks, dialect, leftovers, ..SheetContext::default() };
         let mut grid = Grid::new(GridBudget::of(length));
         let mut cells = Vec::new();
         for (_, line) in preamble::lines(parts.preamble) {
@@ -164,6 +175,11 @@ impl Reader {
             let is_open = core::mem::take(&mut rows.has_open_quote);
             if is_open && rows.position() > certain {
                 break;
+            }
+            if rows.irregular_cells > 0 {
+                self.around
+                    .leftovers
+                    .add_lines(body.get(used..rows.position()).unwrap_or_default());
             }
             used = rows.position();
 

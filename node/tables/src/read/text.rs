@@ -88,25 +88,36 @@ impl Charset {
 pub(crate) struct Text<'a> {
     pub(crate) text: Cow<'a, str>,
     encoding: String,
+    /// Whether a schema named the encoding, so that detection might give another text.
+    is_stated: bool,
     remark: Option<Sentence>,
     warnings: Vec<Warning>,
 }
 
 impl<'a> Text<'a> {
     fn new(text: Cow<'a, str>, encoding: &str) -> Self {
-        Self { text, encoding: encoding.to_owned(), remark: None, warnings: Vec::new() }
+        Self {
+            text,
+            encoding: encoding.to_owned(),
+            is_stated: false,
+            remark: None,
+            warnings: Vec::new(),
+        }
     }
 
     /// Drops the text, and returns the encoding if there is no doubt about it.
     pub(super) fn into_certain(self) -> Option<Text<'static>> {
-        self.warnings
-            .is_empty()
-            .then(|| Text { remark: self.remark, ..Text::new(Cow::Borrowed(""), &self.encoding) })
+        let Self { encoding, is_stated, remark, warnings, .. } = self;
+        let text = Cow::Borrowed("");
+        warnings.is_empty().then_some(Text { text, encoding, is_stated, remark, warnings })
     }
 
     /// Records the encoding, and any doubt about it, in a table that was read from this text.
     pub(crate) fn record_in(&self, table: &mut Table) {
         table.dialect.encoding = Some(self.encoding.clone());
+        if self.is_stated {
+            table.leftovers.give_up();
+        }
         if let Some(remark) = &self.remark {
             table.note(remark.clone());
         }
@@ -133,6 +144,9 @@ pub(crate) fn decode_as<'a>(bytes: &'a [u8], label: Option<&str>) -> Option<Text
         Some(text) => (text, true),
         None => narrow(bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes), stated)?,
     };
+    // UTF-8 is recognised whatever a schema says.
+    text.is_stated = stated.is_some() && text.encoding != "utf-8";
+
     if let Some(label) = label
         && (stated.is_none() || !fits)
     {

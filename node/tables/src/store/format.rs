@@ -29,6 +29,7 @@ use crate::limits::{
 use crate::model::column::{Column, Heading, Values};
 use crate::model::crs::Crs;
 use crate::model::infer::{Clues, Notation};
+use crate::model::leftovers::Leftovers;
 use crate::model::table::{BrokenRows, HeadRow, Hidden, Table};
 use crate::schema::{ChartChoice, Dialect, Meaning, Status, TableSchema};
 use crate::store::Storage;
@@ -105,6 +106,8 @@ struct TableFields {
     row_numbers: Vec<usize>,
     #[serde(skip)]
     broken_rows: BrokenRows,
+    #[serde(skip)]
+    leftovers: Leftovers,
 }
 
 #[derive(Serialize)]
