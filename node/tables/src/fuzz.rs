@@ -298,7 +298,7 @@ pub fn table_pieces(data: &[u8]) {
     schema.dialect.delimiter = Some(';');
     schema.dialect.backslash_escapes = Some(size % 2 == 1);
     let schemas = [schema];
-    let Ok(whole) = read_with(&file, Hint::default(), &schemas) else { return };
+    let Ok(whole) = read_input(&file.as_slice().into(), Hint::default(), &schemas) else { return };
     let input = Input::new(&file, file.len()).with_piece_bytes(32 + usize::from(size / 4));
     assert_eq!(read_input(&input, Hint::default(), &schemas), Ok(whole));
 }

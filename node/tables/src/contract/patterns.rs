@@ -5,6 +5,7 @@ use std::sync::LazyLock;
 use regex::Regex;
 use serde::{Deserialize, Serialize};
 
+use crate::text::bytes::digit_bits;
 use crate::text::date;
 use crate::text::sentence::is_listed;
 
@@ -31,18 +32,64 @@ static PHONE: LazyLock<Regex> = LazyLock::new(|| {
         .expect("the pattern is valid")
 });
 
-/// Returns the kinds of contact detail in a cell.
-pub(super) fn contacts(text: &str) -> impl Iterator<Item = Contact> {
-    const PHONE_DIGITS_MIN: usize = 8;
-    let has_email = text.contains('@') && EMAIL.is_match(text);
-    let has_phone =
-        text.bytes().filter(u8::is_ascii_digit).count() >= PHONE_DIGITS_MIN && PHONE.is_match(text);
-    has_email.then_some(Contact::Email).into_iter().chain(has_phone.then_some(Contact::Phone))
+/// The patterns that a text may have. Testing the joined text of many cells is much quicker than
+/// testing each, and rules out most patterns for all of them.
+#[derive(Debug, Clone, Copy)]
+pub(super) struct Suspicions {
+    pub(super) email: bool,
+    pub(super) phone_inside_cell: bool,
+    pub(super) garbled: bool,
+}
+
+impl Suspicions {
+    pub(super) fn of(text: &str) -> Self {
+        let bytes = text.as_bytes();
+        // Without an early exit, these loops compile to vector instructions.
+        let any_pair = |distance: usize, test: fn(u8, u8) -> bool| {
+            let pairs = bytes.iter().zip(bytes.get(distance..).unwrap_or_default());
+            pairs.fold(false, |found, (first, second)| found | test(*first, *second))
+        };
+
+        // In UTF-8, `Ã` and the other first letters of a garbled pair begin with this byte.
+        let has_adjacent_letters = any_pair(2, |first, third| first == 0xc3 && third >= 0xc2);
+        Self {
+            email: memchr::memchr(b'@', bytes).is_some(),
+            phone_inside_cell: any_pair(1, |before, first| {
+                may_precede_phone(before) & may_begin_phone(first)
+            }),
+            // The second byte begins the replacement character.
+            garbled: has_adjacent_letters || memchr::memchr2(b'?', 0xef, bytes).is_some(),
+        }
+    }
+
+    /// Returns the kinds of contact detail in one of the cells.
+    pub(super) fn contacts(self, cell: &str) -> impl Iterator<Item = Contact> + use<> {
+        let has_email = self.email && cell.contains('@') && EMAIL.is_match(cell);
+        let has_phone = self.may_have_phone(cell.as_bytes()) && PHONE.is_match(cell);
+        has_email.then_some(Contact::Email).into_iter().chain(has_phone.then_some(Contact::Phone))
+    }
+
+    fn may_have_phone(self, cell: &[u8]) -> bool {
+        const PHONE_DIGITS_MIN: usize = 8;
+        let count_digits = || cell.iter().filter(|byte| byte.is_ascii_digit()).count();
+
+        (self.phone_inside_cell || cell.first().copied().is_some_and(may_begin_phone))
+            && digit_bits(cell).map_or_else(count_digits, |bits| bits.count_ones() as usize)
+                >= PHONE_DIGITS_MIN
+    }
+}
+
+const fn may_begin_phone(byte: u8) -> bool {
+    matches!(byte, b'0' | b'+')
+}
+
+const fn may_precede_phone(byte: u8) -> bool {
+    matches!(byte, b'\n' | b' ' | b'(' | b':' | b';' | b'.' | b',')
 }
 
 /// Returns whether a text has an e-mail address or a telephone number.
 pub fn has_contact_details(text: &str) -> bool {
-    contacts(text).next().is_some()
+    Suspicions::of(text).contacts(text).next().is_some()
 }
 
 /// Returns whether a cell has UTF-8 that was decoded as Windows-1252, or a replacement character.
@@ -89,4 +136,39 @@ pub(crate) fn lasting_words(text: &str) -> Vec<String> {
     let words = text.split(|letter: char| !letter.is_alphabetic() && !"%€$£".contains(letter));
     let thousands = text.split([' ', '(', ')', '-']).filter(|word| *word == "1000");
     words.filter(is_lasting).chain(thousands).map(str::to_owned).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::text::bytes::random_texts;
+
+    #[test]
+    fn suspicions_rule_out_no_cell_that_has_a_pattern() {
+        let parts = [
+            "070-174 06 05",
+            "+46701740605",
+            "a@b.se",
+            "Ã¥",
+            "â€",
+            "\u{fffd}",
+            "?t",
+            "å",
+            "x",
+            " ",
+            ",",
+            "(",
+        ];
+        let cells: Vec<String> = random_texts(&parts, 3, 6_000);
+
+        for run in cells.chunks(2) {
+            let suspicions = Suspicions::of(&run.concat());
+            for cell in run {
+                let contacts: Vec<Contact> = suspicions.contacts(cell).collect();
+                assert_eq!(contacts.contains(&Contact::Email), EMAIL.is_match(cell), "{cell}");
+                assert_eq!(contacts.contains(&Contact::Phone), PHONE.is_match(cell), "{cell}");
+                assert!(suspicions.garbled || !is_garbled(cell), "{cell}");
+            }
+        }
+    }
 }

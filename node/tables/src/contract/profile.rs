@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::history::is_unnamed;
-use super::patterns::{self, Contact};
+use super::patterns::{self, Contact, Suspicions};
 use super::periods::{self, Period};
 use super::share;
 use super::sketch::{Sketch, hash, shorten};
@@ -272,21 +272,36 @@ impl ColumnProfile {
         let is_text = matches!(cells.column.kind, Kind::Text | Kind::Code);
         let mut nested = NestedFields::default();
 
-        cells.each(0..cells.column.odd_codes().end, |code, text| {
-            let value = hash(0, text);
-            hashes.sum = hashes.sum.wrapping_add(value);
-            if keeps_hashes {
-                hashes.by_code.push(shorten(value));
+        let present = cells.column.odd_codes().end;
+        hashes.by_code.reserve_exact(if keeps_hashes { present as usize } else { 0 });
+
+        cells.each_run(0..present, |first_code, run| {
+            for text in run.iter() {
+                let value = hash(0, text);
+                hashes.sum = hashes.sum.wrapping_add(value);
+                if keeps_hashes {
+                    hashes.by_code.push(shorten(value));
+                }
+                if self.is_sampled {
+                    self.values.insert(value);
+                }
             }
-            if self.is_sampled {
-                self.values.insert(value);
+
+            // Among numbers and dates, only odd cells and numbers such as +46701740605 are text.
+            let has_odd = first_code + run.len() > cells.column.ranked;
+            if !is_text && !has_odd && !run.text.contains('+') {
+                return;
             }
-            if is_text || code >= cells.column.ranked || text.starts_with("+46") {
-                self.contacts.extend(patterns::contacts(text));
-                self.garbled += usize::from(patterns::is_garbled(text));
-                nested.add_cell(text);
+            let suspicions = Suspicions::of(&run.text);
+            for (code, text) in (first_code..).zip(run.iter()) {
+                if is_text || code >= cells.column.ranked || text.starts_with("+46") {
+                    self.contacts.extend(suspicions.contacts(text));
+                    self.garbled += usize::from(suspicions.garbled && patterns::is_garbled(text));
+                    nested.add_cell(text);
+                }
             }
         });
+
         self.nested = nested.paths().iter().map(|path| safe_name(path)).collect();
         hashes
     }

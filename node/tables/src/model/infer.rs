@@ -231,6 +231,10 @@ impl Tally {
         let text = trim(text);
         let count = |holds: bool| if holds { rows } else { 0 };
         self.rows += rows;
+        if date::is_iso(text) {
+            self.dates += rows;
+            return;
+        }
         self.short_booleans += count(short_boolean(text).is_some());
 
         let bare = number::without_unit(text, unit);

@@ -193,11 +193,10 @@ impl<D: Dictionary> Contents for D {
 
     fn non_references(&self, max: usize) -> usize {
         let is_reference = |text: &str| {
-            let has_capital = text.bytes().any(|byte| byte.is_ascii_uppercase());
             text.len() > 5
-                && has_capital
+                && !text.bytes().any(|byte| byte == b' ')
+                && text.bytes().any(|byte| byte.is_ascii_uppercase())
                 && has_digit(text)
-                && text.bytes().all(|byte| byte != b' ')
         };
         self.count(max, |text| !is_reference(text))
     }

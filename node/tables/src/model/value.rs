@@ -255,10 +255,23 @@ fn decimal(plain: &str) -> Option<(i128, u8)> {
 
 /// Returns the nanoseconds of a timestamp, and whether it states a time zone.
 pub(crate) fn time_details(text: &str) -> (i64, bool) {
-    let time = trim(text).split_once(':').map_or("", |(_, time)| time);
-    let fraction = time.split_once(['.', ',']).map_or("", |(_, fraction)| fraction);
-    let mut digits = fraction.bytes().take_while(u8::is_ascii_digit).fuse();
-    let nanos = (0..9)
-        .fold(0, |sum, _| sum * 10 + digits.next().map_or(0, |digit| i64::from(digit - b'0')));
-    (nanos, time.contains(['Z', 'z', '+', '-']))
+    const NANOS_PER_DECIMAL: [i64; 9] =
+        [100_000_000, 10_000_000, 1_000_000, 100_000, 10_000, 1_000, 100, 10, 1];
+
+    let text = trim(text).as_bytes();
+    let time = after_first(text, |byte| byte == b':');
+    let fraction = after_first(time, |byte| byte == b'.' || byte == b',');
+
+    let mut nanos = 0;
+    let digits = fraction.iter().take_while(|byte| byte.is_ascii_digit());
+    for (digit, unit) in digits.zip(NANOS_PER_DECIMAL) {
+        nanos += i64::from(digit - b'0') * unit;
+    }
+    (nanos, time.iter().any(|byte| matches!(byte, b'Z' | b'z' | b'+' | b'-')))
+}
+
+/// Returns the bytes after the first that matches, or none.
+fn after_first(bytes: &[u8], matches: impl Fn(u8) -> bool) -> &[u8] {
+    let found = bytes.iter().position(|byte| matches(*byte));
+    found.and_then(|at| bytes.get(at + 1..)).unwrap_or_default()
 }

@@ -103,6 +103,10 @@ pub(crate) fn candidates(text: &str) -> impl Iterator<Item = Candidate> {
             let start = at;
             let first = Digits::at(bytes, start);
             at += first.count;
+            // A hash or a UUID has many short groups of digits, which a letter ends.
+            if first.count < 7 && bytes.get(at).is_none_or(u8::is_ascii_alphabetic) {
+                continue;
+            }
             let Some(written) = Written::parse(text, start, first) else { continue };
             let Some(candidate) = written.candidate(bytes, start) else { continue };
             if candidate.is_valid() {

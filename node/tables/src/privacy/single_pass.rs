@@ -86,3 +86,6 @@ fn first_lines(text: &str) -> &str {
     let end = text.match_indices(['\r', '\n']).nth(HEAD_ROWS).map_or(text.len(), |(at, _)| at);
     text.get(..end).unwrap_or(text)
 }
+
+#[cfg(test)]
+mod tests;

@@ -279,3 +279,6 @@ fn batches(bucket_sizes: &[BatchSize]) -> Vec<(Range<usize>, BatchSize)> {
     }
     batches
 }
+
+#[cfg(test)]
+mod tests;

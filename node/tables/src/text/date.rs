@@ -16,6 +16,9 @@ const EPOCH: Date = OffsetDateTime::UNIX_EPOCH.date();
 const CYCLE_YEARS: i64 = 400;
 const CYCLE_DAYS: i64 = 146_097;
 
+/// No date is longer, even with the names of its weekday and its month.
+const DATE_BYTES_MAX: usize = 48;
+
 /// The seconds of a day.
 pub(crate) const DAY: i64 = 86_400;
 
@@ -43,8 +46,9 @@ impl Span {
     }
 
     /// Narrows a span to a time on its first day.
+    #[inline]
     fn at(self, time: &str) -> Option<Self> {
-        let (seconds, offset) = time_of_day(time)?;
+        let (seconds, offset) = usual_time_of_day(time).or_else(|| time_of_day(time))?;
         Some(Self { start: self.start + seconds, length: 1, offset })
     }
 }
@@ -59,17 +63,24 @@ pub(crate) fn value(text: &str, month_first: bool) -> Option<i64> {
 /// Parses a timestamp, day, week, month or quarter.
 pub(crate) fn span(text: &str, month_first: bool) -> Option<Span> {
     let text = trim(text);
-    if text.len() < 6 || text.len() > 48 {
+    if text.len() < 6 || text.len() > DATE_BYTES_MAX {
         return None;
     }
+    iso(text).or_else(|| other_than_iso(text, month_first))
+}
+
+fn other_than_iso(text: &str, month_first: bool) -> Option<Span> {
     if let Some(whole) = number(text, 8..=8) {
-        return compact(whole)
-            .and_then(|(year, month, day)| Some(Span::of_days(days(year, month, day)?, 1)));
+        let (year, month, day) = compact(whole)?;
+        return Some(Span::of_days(days(year, month, day)?, 1));
     }
-    iso(text)
-        .or_else(|| numeric(text, month_first))
-        .or_else(|| zoned_day(text))
-        .or_else(|| names::span(text))
+    numeric(text, month_first).or_else(|| zoned_day(text)).or_else(|| names::span(text))
+}
+
+/// Returns whether a text is a date in the usual form of ISO 8601, which has no other reading.
+#[inline]
+pub(crate) fn is_iso(text: &str) -> bool {
+    text.len() <= DATE_BYTES_MAX && iso(text).is_some()
 }
 
 /// Parses a day of XML Schema that has a time zone, such as `2024-03-31Z` or `2024-03-31+02:00`.
@@ -81,33 +92,29 @@ fn zoned_day(text: &str) -> Option<Span> {
     }
 }
 
-/// Parses `2024-03-31`, `2024-03-31 11:22:33` and `2024-03-31T11:22:33Z` quickly. The result is
-/// that of [`numeric`], which also reads all other forms.
+/// Parses `2024-03-31` and `2024-03-31T11:22:33Z` quickly. The result is that of [`numeric`], which
+/// also reads all other forms.
+#[inline]
 fn iso(text: &str) -> Option<Span> {
-    let (date @ [_, _, _, _, b'-', _, _, b'-', _, _], time) =
+    let (&[y0, y1, y2, y3, b'-', m0, m1, b'-', d0, d1], time) =
         text.as_bytes().split_first_chunk()?
     else {
         return None;
     };
 
-    let day = days(digits(&date[..4])?, digits(&date[5..7])?, digits(&date[8..])?)?;
-    let day = Span::of_days(day, 1);
+    let year = 100 * two_digits([y0, y1])? + two_digits([y2, y3])?;
+    let day = Span::of_days(days(year, two_digits([m0, m1])?, two_digits([d0, d1])?)?, 1);
     match time {
         [] => Some(day),
-        [b'T' | b' ', _, _, b':', _, _, b':', _, _]
-        | [b'T' | b' ', _, _, b':', _, _, b':', _, _, b'Z'] => {
-            let two = |at: usize| digits(time.get(at..at + 2)?);
-            let hours = two(1)?;
-            let minutes = two(4)?;
-            let seconds = two(7)?;
-            let start = day.start + hours * 3_600 + minutes * 60 + seconds;
-            // Hour 24 is the end of a day, and second 60 is a leap second.
-            let is_valid = hours <= 24 && minutes < 60 && seconds <= 60;
-            is_valid.then_some(Span { start, length: 1, offset: 0 })
-        }
         [b'T' | b' ', ..] => day.at(text.get(11..)?),
         _ => None,
     }
+}
+
+#[inline]
+fn two_digits(pair: [u8; 2]) -> Option<i64> {
+    let [tens, ones] = pair.map(|digit| digit.wrapping_sub(b'0'));
+    (tens < 10 && ones < 10).then(|| i64::from(tens) * 10 + i64::from(ones))
 }
 
 fn numeric(text: &str, month_first: bool) -> Option<Span> {
@@ -225,12 +232,12 @@ fn period(text: &str) -> Option<Span> {
 #[inline]
 pub(crate) fn days(year: i64, month: i64, day: i64) -> Option<i64> {
     let month = Month::try_from(u8::try_from(month).ok()?).ok()?;
-    let in_cycle = year.rem_euclid(CYCLE_YEARS).try_into().ok()?;
-    let date = Date::from_calendar_date(in_cycle, month, day.try_into().ok()?).ok()?;
-    Some(
-        i64::from(date.to_julian_day() - EPOCH.to_julian_day())
-            + year.div_euclid(CYCLE_YEARS) * CYCLE_DAYS,
-    )
+    // The division is slow, and nearly every year needs none.
+    let cycles = if (0..10_000).contains(&year) { 0 } else { year.div_euclid(CYCLE_YEARS) };
+    let year = i32::try_from(year.wrapping_sub(cycles.wrapping_mul(CYCLE_YEARS))).ok()?;
+
+    let date = Date::from_calendar_date(year, month, day.try_into().ok()?).ok()?;
+    Some(i64::from(date.to_julian_day() - EPOCH.to_julian_day()) + cycles * CYCLE_DAYS)
 }
 
 /// Converts days since 1970 to a year, a month and a day of the month.
@@ -239,6 +246,41 @@ pub(crate) fn year_month_day(days: i64) -> (i64, i64, i64) {
     let (year, month, day) = date.to_calendar_date();
     let year = i64::from(year) + days.div_euclid(CYCLE_DAYS) * CYCLE_YEARS;
     (year, u8::from(month).into(), day.into())
+}
+
+/// Parses `11:22`, `11:22:33.5Z` and `11:22:33+02:00` quickly. The result is that of [`time_of_day`],
+/// which also reads all other forms.
+#[inline]
+fn usual_time_of_day(text: &str) -> Option<(i64, i64)> {
+    let (&[h0, h1, b':', m0, m1], mut rest) = text.as_bytes().split_first_chunk()? else {
+        return None;
+    };
+    let hours = two_digits([h0, h1])?;
+    let minutes = two_digits([m0, m1])?;
+
+    let mut seconds = 0;
+    if let [b':', s0, s1, after @ ..] = rest {
+        seconds = two_digits([*s0, *s1])?;
+        rest = after;
+        if let [b'.', fraction @ ..] = rest {
+            let length = fraction.iter().take_while(|byte| byte.is_ascii_digit()).count();
+            if !(1..=9).contains(&length) {
+                return None;
+            }
+            rest = fraction.get(length..)?;
+        }
+    }
+
+    let offset = match *rest {
+        [] | [b'Z'] => 0,
+        [b'+', z0, z1, b':', b'0', b'0'] | [b'+', z0, z1] => 3_600 * two_digits([z0, z1])?,
+        [b'-', z0, z1, b':', b'0', b'0'] => -3_600 * two_digits([z0, z1])?,
+        _ => return None,
+    };
+
+    // Hour 24 is the end of a day, and second 60 is a leap second.
+    let is_valid = hours <= 24 && minutes < 60 && seconds <= 60;
+    is_valid.then_some((hours * 3_600 + minutes * 60 + seconds, offset))
 }
 
 /// Parses `11:22`, `11:22:33.5+02:00`, `11:22Z` or `3:04 PM` into the seconds since midnight and
@@ -336,11 +378,20 @@ mod tests {
     }
 
     #[test]
-    fn the_fast_path_agrees_with_the_general_one_at_the_limits_of_a_time() {
-        for time in ["24:59:60", "25:00:00", "00:60:00", "00:00:61"] {
-            let text = format!("2024-06-21 {time}");
-            assert_eq!(iso(&text), numeric(&text, DAY_FIRST), "{text}");
+    fn the_fast_path_for_times_agrees_with_the_general_one() {
+        let endings =
+            [":05", ":60", ":61", ".5", ".1234567890", ".", "Z", "+02", "-05", ":00", " "];
+
+        let mut compared = 0;
+        for ending in crate::text::bytes::random_texts(&endings, 4, 10_000) {
+            for start in ["00:00", "11:22", "24:59", "25:00", "00:60", "1x:00"] {
+                let time = format!("{start}{ending}");
+                let Some(fast) = usual_time_of_day(&time) else { continue };
+                assert_eq!(Some(fast), time_of_day(&time), "{time}");
+                compared += 1;
+            }
         }
+        assert!(compared > 1_000, "{compared} times");
     }
 
     #[test]

@@ -77,15 +77,19 @@ impl<'s> Level<'s> {
         let mut values = Values::default();
         let mut first_codes = Vec::new();
         let mut code_by_identity = HashMap::with_hasher(RandomState::default());
-        let mut new_codes = Vec::with_capacity(used.len());
-        for (index, code) in (0..).zip(&used) {
-            let (identity, name) = identify(&field.column, *code, texts.text(index), self.period);
-            new_codes.push(
+        let mut new_codes = vec![0; used.len()];
+        // The first spelling in the column's order names a group, and gives it its place.
+        for index in indices_in_order(&field.column, &used, &texts) {
+            let code = used.get(index as usize).copied().unwrap_or_default();
+            let (identity, name) = identify(&field.column, code, texts.text(index), self.period);
+            let new_code =
                 *code_by_identity.entry(identity.folded(self.ignores_case)).or_insert_with(|| {
-                    first_codes.push(*code);
+                    first_codes.push(code);
                     values.add(&name).unwrap_or_default()
-                }),
-            );
+                });
+            if let Some(slot) = new_codes.get_mut(index as usize) {
+                *slot = new_code;
+            }
         }
         for code in &mut codes {
             *code = *new_codes.get(*code as usize).unwrap_or(&0);
@@ -93,9 +97,10 @@ impl<'s> Level<'s> {
 
         let Some(period) = self.period else {
             let classes = field.column.count_classes(&first_codes);
-            let mut column = field.column.with_cells(values, codes, classes);
-            column.sort();
-            return Ok(column);
+            return Ok(Column {
+                is_unsorted: false,
+                ..field.column.with_cells(values, codes, classes)
+            });
         };
 
         let mut heading = Heading { name: field.column.name().to_owned(), ..Heading::default() };
@@ -107,6 +112,17 @@ impl<'s> Level<'s> {
         column.set_type(Typing { kind, notation: Notation::default() });
         Ok(column)
     }
+}
+
+/// Returns the indices of some ascending codes, in the column's order of their texts.
+fn indices_in_order(column: &Column, codes: &[u32], texts: &Values) -> Vec<u32> {
+    let (ranked, _) = column.count_classes(codes);
+    let mut indices: Vec<u32> = (0..ranked).collect();
+    if column.is_unsorted {
+        column.sort_texts(&mut indices, |index| texts.text(index));
+    }
+    indices.extend((0..).take(codes.len()).skip(ranked as usize));
+    indices
 }
 
 /// Reads the values with these sorted codes, and takes their length from `room`.

@@ -5,10 +5,17 @@
 //!
 //! Invariant: the text is the same as from one call.
 
+use core::ops::Range;
+
 use encoding_rs::{CoderResult, Encoding};
+
+use crate::text::bytes::non_ascii;
 
 /// How much text is decoded at a time.
 pub(super) const PIECE_BYTES: usize = 64 * 1024;
+
+/// Most runs of ASCII in Swedish text are no longer than this.
+const COPIED_BYTES: usize = 128;
 
 /// Returns an empty string with the capacity for `units` decoded bytes or code units. Those that
 /// are not ASCII may take three bytes each.
@@ -18,27 +25,52 @@ fn room_for(units: usize, bytes: &[u8]) -> String {
     String::with_capacity(units + 2 * others)
 }
 
-/// Decodes an encoding of one byte per character, given the characters of all bytes in order.
+/// Decodes an encoding that has one byte per character and agrees with ASCII, given the characters
+/// of all bytes in order.
 pub(super) fn by_table(characters: impl Iterator<Item = char>, bytes: &[u8]) -> String {
-    let mut table = [([0; 4], 0_u8); 256];
+    let mut table = [([0; 4], 0); 256];
     for ((utf8, length), character) in table.iter_mut().zip(characters) {
-        *length = u8::try_from(character.encode_utf8(utf8).len()).unwrap_or_default();
+        *length = character.encode_utf8(utf8).len();
     }
+
     let mut text = room_for(bytes.len(), bytes);
-    let mut buffer = vec![0; 4 * PIECE_BYTES];
+    let mut buffer = vec![0; 4 * PIECE_BYTES + COPIED_BYTES];
     for piece in bytes.chunks(PIECE_BYTES) {
-        let mut end = 0_usize;
-        for (utf8, length) in piece.iter().filter_map(|byte| table.get(usize::from(*byte))) {
-            // Writing four bytes each time needs no branch. The next character overwrites the rest.
-            if let Some(place) = buffer.get_mut(end..end.wrapping_add(4)) {
-                place.copy_from_slice(utf8);
+        let mut read = 0;
+        let mut written = 0;
+        for at in non_ascii(piece) {
+            written = copy_run(piece, read..at, &mut buffer, written);
+            read = at + 1;
+
+            let character = piece.get(at).and_then(|byte| table.get(usize::from(*byte)));
+            let slot = buffer.get_mut(written..).and_then(<[u8]>::first_chunk_mut);
+            if let (Some((utf8, length)), Some(slot)) = (character, slot) {
+                *slot = *utf8;
+                written += length;
             }
-            end = end.wrapping_add(usize::from(*length));
         }
-        let decoded = simdutf8::basic::from_utf8(buffer.get(..end).unwrap_or_default());
+        written = copy_run(piece, read..piece.len(), &mut buffer, written);
+
+        let decoded = simdutf8::basic::from_utf8(buffer.get(..written).unwrap_or_default());
         text.push_str(decoded.expect("the buffer has whole characters"));
     }
     text
+}
+
+/// Copies a run of bytes to a position in a buffer, and returns the position after it. A short run
+/// is copied with the bytes that follow it, because a copy of a fixed length needs no branches.
+#[inline]
+fn copy_run(source: &[u8], run: Range<usize>, buffer: &mut [u8], at: usize) -> usize {
+    let end = at + run.len();
+    let fixed = source.get(run.start..).and_then(<[u8]>::first_chunk::<COPIED_BYTES>);
+    let slot = buffer.get_mut(at..).and_then(<[u8]>::first_chunk_mut);
+
+    if let (..=COPIED_BYTES, Some(fixed), Some(slot)) = (run.len(), fixed, slot) {
+        *slot = *fixed;
+    } else if let (Some(bytes), Some(slot)) = (source.get(run), buffer.get_mut(at..end)) {
+        slot.copy_from_slice(bytes);
+    }
+    end
 }
 
 /// Decodes any encoding.
