@@ -118,17 +118,23 @@ impl Codes {
         with!(self, list => if let Some([first, rest @ ..]) = list.get_mut(rows) { rest.fill(*first); });
     }
 
-    /// Keeps only some rows, which exist and are in ascending order.
-    pub(crate) fn keep(&mut self, rows: &[usize]) {
-        match rows {
-            [first, .., last] if last + 1 == first + rows.len() => {
-                with!(self, list => list.copy_within(*first..=*last, 0));
-            }
-            _ => {
-                with!(self, list => for (to, from) in rows.iter().enumerate() { list.swap(to, *from); });
+    /// Keeps only those rows of some ascending runs that exist.
+    pub(crate) fn keep(&mut self, runs: impl Iterator<Item = Range<usize>>) {
+        let mut kept = 0;
+        for run in runs {
+            let existing = run.start..run.end.min(self.len());
+            if !existing.is_empty() {
+                with!(self, list => list.copy_within(existing.clone(), kept));
+                kept += existing.len();
             }
         }
-        self.truncate(rows.len());
+        self.truncate(kept);
+    }
+
+    /// Calls `visit` with each code. It is quicker than [`Self::iter`].
+    #[inline]
+    pub(crate) fn each(&self, mut visit: impl FnMut(u32)) {
+        with!(self, list => for code in list { visit(wide(*code)); });
     }
 
     /// Replaces each code with its entry in a table, which is below `bound`.
@@ -153,7 +159,7 @@ mod tests {
         }
         assert!(codes.iter().eq(all));
 
-        codes.keep(&[1, 2, 4]);
+        codes.keep([1..3, 4..5].into_iter());
         assert!(codes.iter().eq([255, 256, 65_536]));
     }
 

@@ -248,13 +248,16 @@ impl Column {
     /// counts as one row.
     fn used(&self) -> impl Iterator<Item = (u32, &str, usize)> {
         let mut rows_with = vec![0_u32; self.values.ends.len()];
-        self.codes.iter().chain([self.rest]).for_each(|code| {
+        let mut count = |code: u32| {
             if let Some(rows) = rows_with.get_mut(code as usize) {
                 *rows += 1;
             }
-        });
-        let used = (0..).zip(rows_with).filter(|(_, rows)| *rows > 0);
-        used.map(|(code, rows)| (code, self.values.text(code), rows as usize))
+        };
+        self.codes.each(&mut count);
+        count(self.rest);
+
+        let all = (0..).zip(self.values.iter()).zip(rows_with);
+        all.filter(|(_, rows)| *rows > 0).map(|((code, text), rows)| (code, text, rows as usize))
     }
 
     /// Counts the cells of each kind, reading numbers without this unit.

@@ -1,10 +1,12 @@
 //! The raw rows of a file, before they are classified as titles, headers, data or notes.
 //!
 //! Invariants: memory use is proportional to the size of the file. Each distinct value in a column
-//! is stored once, and cells after a column's last value take no space. Values are stored in Unicode
+//! ends up stored once, and cells after a column's last value take no space. Values are stored in Unicode
 //! normalisation form C, without NUL padding.
 
 mod block;
+mod data_rows;
+mod duplicates;
 mod index;
 
 use crate::model::codes::Codes;
@@ -17,7 +19,7 @@ use crate::limits::{CELLS_MAX, CELLS_PER_BYTE_MAX, COLUMNS_MAX, VALUE_BYTES_MAX}
 use crate::model::column::Values;
 use crate::text::sentence::is_blank;
 pub(crate) use block::Block;
-use block::Run;
+pub(crate) use data_rows::DataRows;
 use index::{Index, Vacancy};
 
 /// A column under construction.
@@ -25,8 +27,8 @@ use index::{Index, Vacancy};
 pub(crate) struct Draft {
     pub(crate) values: Values,
     known: Index,
-    /// The latest values, if they are not in `known` yet.
-    run: Option<Run>,
+    /// Whether cells are added without a lookup, until their [`duplicates`] are merged.
+    is_appending: bool,
     /// The number of each row's value, up to the last row that has one.
     pub(crate) codes: Codes,
     /// In a format with typed cells: whether a cell of type text begins like a number.
@@ -56,14 +58,17 @@ const EMPTY: u32 = 0;
 /// Removes NUL padding, and composes letters such as `A` followed by a combining ring.
 #[inline]
 pub(crate) fn normalise(text: &str) -> Cow<'_, str> {
+    if has_only_plain_letters(text) { Cow::Borrowed(text) } else { normalise_any(text) }
+}
+
+/// Returns whether a text has no NUL and no character that could be composed with another.
+#[inline]
+fn has_only_plain_letters(text: &str) -> bool {
     /// The first byte of U+0300 in UTF-8. Text of lower characters is always composed.
     const FIRST_COMBINING: u8 = 0xcc;
     let is_plain = |byte: u8| (1..FIRST_COMBINING).contains(&byte);
     // Without an early exit, the loop compiles to vector instructions.
-    if text.bytes().fold(true, |are_plain, byte| are_plain & is_plain(byte)) {
-        return Cow::Borrowed(text);
-    }
-    normalise_any(text)
+    text.bytes().fold(true, |are_plain, byte| are_plain & is_plain(byte))
 }
 
 fn normalise_any(text: &str) -> Cow<'_, str> {
@@ -83,8 +88,22 @@ impl Draft {
 
     /// Returns the number of a value, and adds it if it is new.
     pub(crate) fn number(&mut self, text: &str) -> u32 {
-        self.end_run();
+        if self.is_appending {
+            return self.append(text);
+        }
         self.number_hashed(self.known.hash(text), text)
+    }
+
+    /// Adds a value without looking it up, unless it is empty.
+    fn append(&mut self, text: &str) -> u32 {
+        let normalised = normalise(text);
+        self.has_normalised_cells |= normalised != text;
+        self.append_normalised(&normalised)
+    }
+
+    #[inline]
+    fn append_normalised(&mut self, text: &str) -> u32 {
+        if text.is_empty() { EMPTY } else { self.values.add(text).unwrap_or(EMPTY) }
     }
 
     #[inline]
@@ -121,12 +140,10 @@ impl Draft {
         self.values.text(self.code(row))
     }
 
-    /// Keeps only some rows, which are in ascending order. Returns whether empty rows follow those
-    /// that have codes.
-    pub(crate) fn keep_rows(&mut self, rows: &[usize]) -> bool {
-        let (filled, empty) = rows.split_at(rows.partition_point(|row| *row < self.codes.len()));
-        self.codes.keep(filled);
-        !empty.is_empty()
+    /// Keeps only some rows. Returns whether empty rows follow those that have codes.
+    pub(crate) fn keep_rows(&mut self, rows: &DataRows) -> bool {
+        self.codes.keep(rows.runs());
+        self.codes.len() < rows.len()
     }
 }
 
@@ -312,21 +329,26 @@ impl Grid {
 
     /// Reserves room for the rows of a file of `length` bytes, judging by those in its first `read`
     /// bytes. Columns that grow by doubling take up to twice the memory, and are copied each time.
+    ///
+    /// Nearly unique columns have duplicates from now on, until [`Self::merge_duplicates`].
     pub(crate) fn reserve(&mut self, length: usize, read: usize) {
+        const DISTINCT_MIN: usize = if cfg!(test) { 64 } else { 4_096 };
+
         let estimate = self.rows.saturating_mul(length) / read.max(1);
-        let more = (estimate + estimate / 16).saturating_sub(self.rows);
-        let more = more.min(self.left.cells / self.drafts.len().max(1));
+        let more_rows = (estimate + estimate / 16).saturating_sub(self.rows);
+        let more_rows = more_rows.min(self.left.cells / self.drafts.len().max(1));
+
+        // A column whose first thousands of values are nearly all different will go on so.
+        let nearly_all = (self.rows - self.rows / 32).max(DISTINCT_MIN);
         for draft in self.drafts.iter_mut().filter(|draft| draft.codes.len() == self.rows) {
-            draft.codes.reserve_exact(more);
-            // A column whose first thousands of values are nearly all different will go on so.
+            draft.codes.reserve_exact(more_rows);
             let distinct = draft.values.ends.len();
-            if distinct >= (self.rows - self.rows / 32).max(4_096) {
-                let bytes = draft.values.text.len().saturating_mul(more) / distinct;
+            if distinct >= nearly_all {
+                let bytes = draft.values.text.len().saturating_mul(more_rows) / distinct;
                 draft.values.text.reserve_exact(bytes.min(self.left.bytes));
-                draft.values.ends.reserve_exact(more);
-                if draft.run.is_none() {
-                    draft.known.reserve(distinct + more);
-                }
+                draft.values.ends.reserve_exact(more_rows);
+                draft.known = Index::default();
+                draft.is_appending = true;
             }
         }
     }

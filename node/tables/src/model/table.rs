@@ -12,7 +12,7 @@ use unicode_normalization::UnicodeNormalization as _;
 
 use crate::limits::{COLUMNS_MAX, NOTES_MAX};
 use crate::model::column::{Column, Heading};
-use crate::model::grid::{Grid, Marks};
+use crate::model::grid::{DataRows, Grid, Marks};
 use crate::model::infer::{Evidence, Origin, Stated};
 use crate::model::leftovers::Leftovers;
 use crate::schema::{ChartChoice, Dialect, Status};
@@ -234,7 +234,7 @@ impl Table {
 
     /// Makes a table of certain rows of a grid. The warnings about its columns are added by
     /// [`Table::warn_of_columns`], after any schema has been applied.
-    pub(crate) fn new(grid: Grid, headings: Vec<Heading>, rows: &[usize], marks: Marks) -> Self {
+    pub(crate) fn new(grid: Grid, headings: Vec<Heading>, rows: &DataRows, marks: Marks) -> Self {
         let mut table = Self { rows: rows.len(), is_cut: grid.is_cut, ..Self::empty() };
         if grid.is_cut {
             table.warn(Warning::from_code(WarningCode::RowsLeftOut, cut()));
@@ -256,13 +256,13 @@ impl Table {
 
     /// Makes a table of all rows of a grid, for a format that declares its columns.
     pub(crate) fn declared(grid: Grid, headings: Vec<Heading>) -> Self {
-        let rows: Vec<usize> = (0..grid.rows).collect();
+        let rows = DataRows::from(0..grid.rows);
         Self { status: Status::Declared, ..Self::new(grid, headings, &rows, Marks::Typed) }
     }
 }
 
 /// Builds the columns of a grid, and infers their types from the evidence of all of them.
-fn typed_columns(grid: Grid, headings: Vec<Heading>, rows: &[usize], marks: Marks) -> Vec<Column> {
+fn typed_columns(grid: Grid, headings: Vec<Heading>, rows: &DataRows, marks: Marks) -> Vec<Column> {
     let count = grid.drafts.len().max(headings.len());
     let mut headings = headings.into_iter();
     let mut evidence = Evidence::default();

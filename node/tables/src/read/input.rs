@@ -182,9 +182,10 @@ mod tests {
         let input = Input { piece_bytes: 3_001, ..Input::new(&file, file.len()) };
         let tables = read_input(&input, Hint::default(), &[]);
         assert!(tables.is_ok());
-        assert_eq!(tables, read(file, Hint::default()));
+        assert_eq!(tables, read_input(&file.into(), Hint::default(), &[]));
+
         let report = PrivacyCheck::start(&input, "a", Some(&[])).finish(&tables);
-        assert_eq!(report, check_privacy(file, "a", &tables));
+        assert_eq!(report, check_privacy(file, "a", &read(file, Hint::default())));
         Outcome { is_streamed: input.is_streamed(), findings: report.findings.len() }
     }
 

@@ -23,7 +23,7 @@ use super::geometry::{self, System};
 use super::layout::{self, SheetContext};
 use crate::limits::{JSON_DEPTH_MAX, TABLES_MAX};
 use crate::model::column::Heading;
-use crate::model::grid::{Grid, GridBudget, Marks};
+use crate::model::grid::{DataRows, Grid, GridBudget, Marks};
 use crate::model::table::Table;
 use crate::schema::Dialects;
 use crate::text::sentence::{Refusal, excerpt, say, sentence};
@@ -289,7 +289,7 @@ impl List<'_> {
         } else if grid.rows == 0 && !grid.is_cut {
             return None;
         } else {
-            let rows: Vec<usize> = (0..grid.rows).collect();
+            let rows = DataRows::from(0..grid.rows);
             let headings =
                 self.names.into_iter().map(|name| Heading { name, ..Heading::default() });
             Table::new(grid, headings.collect(), &rows, Marks::Typed)

@@ -110,9 +110,10 @@ pub(crate) fn table(grid: Grid, mut around: SheetContext) -> Option<Table> {
 
     let sheet = Sheet::new(&grid, around.above.len());
     let layout = resolve::layout(&sheet, &around.dialect, &mut doubts);
-    let (rows, repeated) = checks::data_rows(&sheet, &layout);
+    let rows = checks::data_rows(&sheet, &layout);
+    let repeated = &rows.skipped;
 
-    doubts.extend(checks::doubts(&sheet, &layout, &around, &repeated));
+    doubts.extend(checks::doubts(&sheet, &layout, &around, repeated));
     let is_stacked = doubts.iter().any(|doubt| matches!(doubt, doubt::Doubt::OtherTable(_)));
     if !around.dialect.keeps_places && !is_stacked {
         shapes.extend(rectangle::doubt(&sheet, &layout, around.dialect.range.is_some()));
@@ -128,7 +129,7 @@ pub(crate) fn table(grid: Grid, mut around: SheetContext) -> Option<Table> {
         }
     }
 
-    add_leftover_cells(&mut around, &grid, &layout, &repeated);
+    add_leftover_cells(&mut around, &grid, &layout, repeated);
     let (title, mut notes) = title_and_notes(&grid, &layout, around.name, &around.above);
     notes.extend(notes_below(&around.below));
     let dialect = Dialect {
@@ -137,11 +138,14 @@ pub(crate) fn table(grid: Grid, mut around: SheetContext) -> Option<Table> {
         ..layout.dialect(&sheet)
     };
 
-    let numbered: &[usize] = if around.dialect.keeps_places { &rows } else { &[] };
-    let row_numbers = numbered.iter().map(|row| grid.row_number(*row)).collect();
+    let mut row_numbers = Vec::new();
+    if around.dialect.keeps_places {
+        row_numbers.extend(rows.runs().flatten().map(|row| grid.row_number(row)));
+    }
     let broken = broken_rows::find(&layout, &around.lengths)
-        .filter_map(|row| Some((rows.binary_search(&row).ok()?, grid.row_number(row))));
+        .filter_map(|row| Some((rows.position(row)?, grid.row_number(row))));
     let broken = BrokenRows(broken.take(BROKEN_ROWS_MAX).collect());
+    drop(around.lengths);
 
     let mut table = Table::new(grid, headings, &rows, around.marks);
     table.title = title;

@@ -160,7 +160,7 @@ impl Reader {
         let lengths = &mut self.around.lengths;
         let mut rows = Rows::new(body, self.syntax);
         let mut cells = Vec::new();
-        let mut block = Block::default();
+        let mut block = Block::for_text(body);
 
         // A quotation mark that is still open this many lines before the end cannot close in a
         // later piece.
@@ -226,7 +226,9 @@ impl Reader {
     }
 
     fn finish(self) -> Result<Table, Refusal> {
-        let Self { syntax, grid, around, mut warnings, .. } = self;
+        let Self { syntax, mut grid, around, mut warnings, .. } = self;
+        grid.merge_duplicates();
+
         if let Some((first, last)) = self.merged_rows {
             let message = sentence!(
                 "Ett citattecken på rad {first} stängs aldrig, så allt från rad {first} till rad \

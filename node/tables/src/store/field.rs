@@ -275,9 +275,14 @@ fn codes_from(column: &Column, word: &str) -> impl Iterator<Item = u32> {
 /// Returns the codes of the first values in sort order that begin with each of some ASCII words.
 fn codes_beginning_with(column: &Column, words: &[&str]) -> Vec<u32> {
     let text = |code| column.values.text(code);
+    let initials: Vec<u8> = words.iter().filter_map(|word| word.bytes().next()).collect();
+
     let mut codes_by_word = vec![Vec::new(); words.len()];
     for code in 0..column.ranked {
         let value = trim(text(code)).as_bytes();
+        if value.first().is_none_or(|first| !initials.contains(&first.to_ascii_lowercase())) {
+            continue;
+        }
         let is_prefix = |word: &&str| {
             value.get(..word.len()).is_some_and(|start| start.eq_ignore_ascii_case(word.as_bytes()))
         };

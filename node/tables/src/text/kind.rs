@@ -69,6 +69,9 @@ const BOOLEANS: [(&str, bool); 8] = [
 
 pub(crate) fn boolean(text: &str) -> Option<bool> {
     let text = trim(text);
+    if text.len() > "falskt".len() {
+        return None;
+    }
     let found = BOOLEANS.iter().find(|(word, _)| text.eq_ignore_ascii_case(word));
     found.map(|(_, value)| *value)
 }

@@ -5,10 +5,12 @@
 //! their order. The order is total.
 
 mod keys;
+mod ranks;
 
 use core::cmp::Ordering;
 
-pub(crate) use keys::{Keyed, by_rank, sort_texts};
+pub(crate) use keys::sort_texts;
+pub(crate) use ranks::sort_by_rank;
 
 use crate::text::sentence::{beginning, trim};
 

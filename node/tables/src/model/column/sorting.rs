@@ -13,12 +13,11 @@ use super::{Cell, Column, NONE};
 use crate::limits::{UNSORTED_VALUE_BYTES_MAX, UNSORTED_VALUES};
 use crate::model::infer::Typing;
 use crate::text::kind::Kind;
-use crate::text::order::{self, Keyed};
+use crate::text::order;
 
-/// The codes that are in use, by their class.
+/// The codes of the values that have no place in the column's order.
 #[derive(Default)]
-struct Classes {
-    ranked: Vec<u32>,
+struct Unranked {
     odd: Vec<u32>,
     missing: Vec<u32>,
 }
@@ -56,54 +55,118 @@ impl Column {
 
     /// Puts the ranked values first, then the odd and the missing ones, and renumbers the rows.
     fn arrange(&mut self) {
-        let Classes { ranked: mut order, odd, missing } = self.ordered_classes();
-        let count = |codes: &[u32]| u32::try_from(codes.len()).unwrap_or(u32::MAX);
-        self.ranked = count(&order);
-        self.odd = count(&odd);
-        order.extend(odd.into_iter().chain(missing));
-
-        let mut new_codes = vec![NONE; self.values.ends.len()];
-        for (old_code, new_code) in order.iter().zip(0..) {
-            if let Some(slot) = new_codes.get_mut(*old_code as usize) {
-                *slot = new_code;
-            }
-        }
-
+        let new_codes = match self.ranked_values_in_order() {
+            Some((is_ranked, unranked)) => self.move_unranked_last(&is_ranked, unranked),
+            None => self.sort_values(),
+        };
         self.codes.translate(&new_codes, self.values.len());
         self.rest = new_codes.get(self.rest as usize).copied().unwrap_or(NONE);
-        self.values.reorder(&order, &new_codes);
     }
 
-    /// Returns the codes in use, in the order that the dictionary is to have.
-    fn ordered_classes(&self) -> Classes {
-        let mut classes = Classes::default();
-        let mut ranks = Vec::new();
-        classes.ranked.reserve_exact(self.values.ends.len());
-        ranks.reserve_exact(if self.kind.has_ranks() { self.values.ends.len() } else { 0 });
+    /// Flags the ranked values in use, unless they need sorting. Row numbers and timestamps often
+    /// come in order, and sorting them would take more memory than their text.
+    fn ranked_values_in_order(&self) -> Option<(Vec<bool>, Unranked)> {
+        if !self.kind.has_ranks() && !self.is_unsorted {
+            return None;
+        }
 
+        let mut is_ranked = vec![false; self.values.ends.len()];
+        let mut unranked = Unranked::default();
+        let mut previous_rank = f64::NEG_INFINITY;
+        let mut previous_text = "";
         for (code, text, _) in self.used() {
             match self.classify(text) {
-                Cell::Ranked(rank) if self.kind.has_ranks() => ranks.push(Keyed::new(rank, code)),
-                Cell::Ranked(_) => classes.ranked.push(code),
-                Cell::Odd => classes.odd.push(code),
-                Cell::Missing => classes.missing.push(code),
+                Cell::Odd => unranked.odd.push(code),
+                Cell::Missing => unranked.missing.push(code),
+                Cell::Ranked(rank) => {
+                    let is_in_order = self.is_unsorted
+                        || previous_rank < rank
+                        || self.compare_cells(previous_text, text).is_lt();
+                    if !is_in_order {
+                        return None;
+                    }
+                    *is_ranked.get_mut(code as usize)? = true;
+                    previous_rank = rank;
+                    previous_text = text;
+                }
+            }
+        }
+        Some((is_ranked, unranked))
+    }
+
+    /// Keeps the ranked values in their order, before the others. Returns each value's new code.
+    fn move_unranked_last(&mut self, is_ranked: &[bool], unranked: Unranked) -> Vec<u32> {
+        let mut next_codes = 0..;
+        let mut new_codes: Vec<u32> = is_ranked
+            .iter()
+            .map(|is_ranked| if *is_ranked { next_codes.next().unwrap_or(NONE) } else { NONE })
+            .collect();
+        self.ranked = next_codes.start;
+
+        let last = self.order_unranked(unranked);
+        set_new_codes(&mut new_codes, &last, self.ranked);
+
+        let last_values = self.values.select(&last, 0);
+        self.values.retain(is_ranked);
+        for text in last_values.iter() {
+            self.values.add(text);
+        }
+        new_codes
+    }
+
+    /// Sorts the values in use. Returns each value's new code.
+    fn sort_values(&mut self) -> Vec<u32> {
+        let (mut order, unranked) = self.sorted_ranked_codes();
+        self.ranked = u32::try_from(order.len()).unwrap_or(u32::MAX);
+        order.extend(self.order_unranked(unranked));
+
+        let mut new_codes = vec![NONE; self.values.ends.len()];
+        set_new_codes(&mut new_codes, &order, 0);
+        self.values.reorder(&order, &new_codes);
+        new_codes
+    }
+
+    /// Returns the codes of the ranked values in use, in order, and those of the other values.
+    fn sorted_ranked_codes(&self) -> (Vec<u32>, Unranked) {
+        let has_ranks = self.kind.has_ranks();
+        let mut codes = Vec::with_capacity(self.values.ends.len());
+        let mut ranks = Vec::with_capacity(if has_ranks { self.values.ends.len() } else { 0 });
+        let mut unranked = Unranked::default();
+        for (code, text, _) in self.used() {
+            match self.classify(text) {
+                Cell::Odd => unranked.odd.push(code),
+                Cell::Missing => unranked.missing.push(code),
+                Cell::Ranked(rank) => {
+                    codes.push(code);
+                    ranks.extend(has_ranks.then_some(rank));
+                }
             }
         }
 
         let text = |code: u32| self.values.text(code);
+        let rank = |code: u32| self.parse(text(code), self.writing).unwrap_or_default();
         match self.kind {
             Kind::Number => {
                 let exact = |code| (self.exact(text(code), self.writing), text(code));
-                classes.ranked.extend(order::by_rank(ranks, exact));
+                order::sort_by_rank(&mut codes, ranks, &rank, &exact);
             }
-            Kind::Date | Kind::Boolean => classes.ranked.extend(order::by_rank(ranks, text)),
-            _ if self.is_unsorted => {}
-            Kind::Text | Kind::Code | Kind::Geometry => self.sort_texts(&mut classes.ranked, text),
+            Kind::Date | Kind::Boolean => order::sort_by_rank(&mut codes, ranks, &rank, &text),
+            Kind::Text | Kind::Code | Kind::Geometry => self.sort_texts(&mut codes, text),
         }
-        order::sort_texts(&mut classes.odd, text);
+        (codes, unranked)
+    }
+
+    /// Counts the odd values, and returns them in order, followed by the missing ones.
+    fn order_unranked(&mut self, Unranked { mut odd, mut missing }: Unranked) -> Vec<u32> {
+        self.odd = u32::try_from(odd.len()).unwrap_or(u32::MAX);
+
+        let text = |code: u32| self.values.text(code);
+        order::sort_texts(&mut odd, text);
         // The empty value is the very last.
-        classes.missing.sort_unstable_by_key(|code| Reverse(text(*code)));
-        classes
+        missing.sort_unstable_by_key(|code| Reverse(text(*code)));
+
+        odd.append(&mut missing);
+        odd
     }
 
     /// Sorts the codes of values in a column of text, codes or geometries.
@@ -139,5 +202,14 @@ impl Column {
             (_, Cell::Ranked(_)) | (Cell::Missing, _) => Ordering::Greater,
         };
         order.then_with(|| one.cmp(other))
+    }
+}
+
+/// Gives the values with these old codes consecutive new codes, from `first`.
+fn set_new_codes(new_codes: &mut [u32], old_codes: &[u32], first: u32) {
+    for (old_code, new_code) in old_codes.iter().zip(first..) {
+        if let Some(slot) = new_codes.get_mut(*old_code as usize) {
+            *slot = new_code;
+        }
     }
 }

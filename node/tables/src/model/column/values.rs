@@ -68,39 +68,36 @@ impl Values {
     pub(super) fn reorder(&mut self, order: &[u32], positions: &[u32]) {
         const COPIED_BYTES_MAX: usize = if cfg!(test) { 16 } else { 64 << 20 };
 
-        // Unsorted texts, and timestamps that came in order, are followed only by missing values.
-        let first = order.first().copied().unwrap_or(0);
-        let consecutive =
-            order.iter().zip(first..).take_while(|(code, next)| *code == next).count();
-        let (run, others) = order.split_at(consecutive);
-
-        if let Some(last) = run.last()
-            && others.len() <= run.len() / 16
-        {
-            let moved = self.select(others, 0);
-            self.keep_range(first..last + 1);
-            for number in 0..moved.len() {
-                self.add(moved.text(number));
-            }
-        } else if self.text.len() <= COPIED_BYTES_MAX {
+        if self.text.len() <= COPIED_BYTES_MAX {
             *self = self.select(order, self.text.len());
         } else {
             self.reorder_in_place(order, positions);
         }
     }
 
-    /// Drops the texts before and after a range of numbers, which is not empty.
-    fn keep_range(&mut self, numbers: Range<u32>) {
-        let start = self.range(numbers.start).start;
-        self.text.truncate(self.range(numbers.end - 1).end);
-        self.text.drain(..start);
-
-        self.ends.truncate(numbers.end as usize);
-        self.ends.drain(..numbers.start as usize);
-        let dropped_bytes = u32::try_from(start).unwrap_or_default();
-        for end in &mut self.ends {
-            *end -= dropped_bytes;
+    /// Keeps the texts that are flagged, in their order and without a copy.
+    pub(crate) fn retain(&mut self, is_kept: &[bool]) {
+        let mut runs = Vec::new();
+        let mut first = 0;
+        for flags in is_kept.chunk_by(bool::eq) {
+            let end = first + u32::try_from(flags.len()).unwrap_or_default();
+            if flags.first() == Some(&true) {
+                runs.push(self.range(first).start..self.range(end - 1).end);
+            }
+            first = end;
         }
+        self.text = keep_ranges(core::mem::take(&mut self.text), &runs);
+
+        let mut old_start = 0;
+        let mut new_end = 0;
+        let mut is_kept = is_kept.iter();
+        self.ends.retain_mut(|end| {
+            let length = *end - core::mem::replace(&mut old_start, *end);
+            let is_kept = is_kept.next() == Some(&true);
+            new_end += if is_kept { length } else { 0 };
+            *end = new_end;
+            is_kept
+        });
     }
 
     /// Moves the texts to the end of their buffer a quarter at a time, because a copy would double
@@ -166,6 +163,25 @@ impl Values {
         self.ends.push(end);
         Some(number)
     }
+}
+
+/// Returns a text with only these ascending ranges, which end at character boundaries.
+fn keep_ranges(mut text: String, ranges: &[Range<usize>]) -> String {
+    // One range needs no validation of the result, which is slow for Swedish text.
+    if let [range] = ranges {
+        text.truncate(range.end);
+        text.drain(..range.start);
+        return text;
+    }
+
+    let mut bytes = text.into_bytes();
+    let mut kept = 0;
+    for range in ranges {
+        bytes.copy_within(range.clone(), kept);
+        kept += range.len();
+    }
+    bytes.truncate(kept);
+    String::from_utf8(bytes).unwrap_or_default()
 }
 
 /// Texts are far apart in memory. Loading this many at once saves most of the waiting.

@@ -3,11 +3,10 @@
 //!
 //! Invariant: the grid is the same as if the rows had been added one by one.
 
-use core::cmp::Ordering;
 use std::borrow::Cow;
 
 use super::index::are_equal;
-use super::{Draft, EMPTY, Grid, normalise};
+use super::{Draft, EMPTY, Grid, has_only_plain_letters, normalise};
 use crate::limits::COLUMNS_MAX;
 use crate::text::sentence::is_blank;
 
@@ -24,28 +23,38 @@ const ROWS_MIN: usize = 4;
 const GROWTH_MAX: usize = 3;
 
 /// Rows that wait to be added to a grid. Each has a value.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 pub(crate) struct Block<'a> {
     /// The cells, row by row. Short rows are filled up with empty ones.
     cells: Vec<Cow<'a, str>>,
     width: usize,
     rows: usize,
-    bytes: usize,
+    /// Whether no cell can need normalising.
+    is_plain: bool,
 }
 
 impl<'a> Block<'a> {
+    /// Creates a block for the rows of a text.
+    pub(crate) fn for_text(text: &str) -> Self {
+        Self { cells: Vec::new(), width: 0, rows: 0, is_plain: has_only_plain_letters(text) }
+    }
+
     /// Takes the cells of a row, unless it is blank, the block is full or their widths differ much.
+    #[inline]
     pub(crate) fn take(&mut self, row: &mut Vec<Cow<'a, str>>) -> bool {
         if self.rows == 0 {
             self.width = row.len().min(COLUMNS_MAX);
         }
+
+        let has_value = |cell: &Cow<'_, str>| {
+            if self.is_plain { !is_blank(cell) } else { !is_blank(&normalise(cell)) }
+        };
         let fits = self.rows < ROWS_MAX
             && self.cells.len() < CELLS_MAX
             && (self.width / 4..=self.width).contains(&row.len())
-            && row.iter().any(|cell| !is_blank(&normalise(cell)));
+            && row.iter().any(has_value);
         if fits {
             self.rows += 1;
-            self.bytes += row.iter().map(|cell| cell.len()).sum::<usize>();
             self.cells.append(row);
             self.cells.resize(self.rows * self.width, Cow::Borrowed(""));
         }
@@ -57,101 +66,51 @@ impl<'a> Block<'a> {
     }
 
     fn column(&self, column: usize) -> impl Iterator<Item = &str> {
-        (0..self.rows)
-            .map(move |row| self.cells.get(row * self.width + column).map_or("", |cell| &**cell))
+        self.each_row().map(move |row| row.get(column).map_or("", |cell| &**cell))
     }
-}
 
-/// The last values of a column, which are strictly in order, as row numbers and timestamps often
-/// are. A value that continues the order is none of them, so they need no slots in the index.
-#[derive(Debug, Clone, Copy)]
-pub(super) struct Run {
-    /// The number of the first.
-    start: u32,
-    /// How each compares with the next.
-    order: Ordering,
-}
-
-/// Compares by length first, which is the order of whole numbers.
-fn compare(one: &str, next: &str) -> Ordering {
-    one.len().cmp(&next.len()).then_with(|| one.cmp(next))
+    fn bytes(&self) -> usize {
+        self.cells.iter().fold(0, |bytes, cell| bytes.wrapping_add(cell.len()))
+    }
 }
 
 impl Draft {
-    /// Puts the number of each text into `numbers`, as [`Draft::number`] returns it.
-    fn number_all<'t, I>(&mut self, texts: impl Fn() -> I, numbers: &mut Vec<u32>)
-    where
-        I: Iterator<Item = &'t str>,
-    {
-        // Columns that are constant or sorted often have one value in a whole block.
-        if let Some(first) = texts().next()
-            && texts().all(|text| are_equal(text.as_bytes(), first.as_bytes()))
-        {
-            let number = self.number(first);
-            numbers.clear();
-            return numbers.extend(texts().map(|_| number));
+    /// Replaces `numbers` with the number of each text, as [`Draft::number`] returns it. `is_plain`
+    /// tells that no text needs normalising.
+    fn number_all(&mut self, texts: &[&str], is_plain: bool, numbers: &mut Vec<u32>) {
+        numbers.clear();
+        if self.is_appending && is_plain {
+            numbers.extend(texts.iter().map(|text| self.append_normalised(text)));
+        } else if self.is_appending {
+            numbers.extend(texts.iter().map(|text| self.append(text)));
+        } else if let Some(text) = only_text(texts) {
+            numbers.resize(texts.len(), self.number(text));
+        } else if self.known.is_small() {
+            numbers
+                .extend(texts.iter().map(|text| self.number_hashed(self.known.hash(text), text)));
+        } else {
+            self.number_with_prefetching(texts, numbers);
         }
+    }
 
-        match self.run_with(texts()) {
-            None => self.end_run(),
-            run => self.run = run,
-        }
-
-        let hashes: Vec<u32> = texts().map(|text| self.known.hash(text)).collect();
+    fn number_with_prefetching(&mut self, texts: &[&str], numbers: &mut Vec<u32>) {
+        let hashes: Vec<u32> = texts.iter().map(|text| self.known.hash(text)).collect();
         self.known.guess(&hashes, &self.values, numbers);
-        for ((text, hash), number) in texts().zip(hashes).zip(numbers) {
-            if *number < self.values.len() && are_equal(self.values.bytes(*number), text.as_bytes())
-            {
-                continue;
-            }
-            *number = if self.run.is_some() {
-                let known = self.known.find(hash, text, &self.values);
-                known.ok().or_else(|| self.values.add(text)).unwrap_or(EMPTY)
-            } else {
-                self.number_hashed(hash, text)
-            };
-        }
-    }
 
-    /// Returns the run that all these texts continue or begin, if they are normalised.
-    fn run_with<'t>(&self, mut texts: impl Iterator<Item = &'t str>) -> Option<Run> {
-        let is_normalised =
-            |text: &str| matches!(normalise(text), Cow::Borrowed(it) if it.len() == text.len());
-        let run = self.run.filter(|run| run.start < self.values.len());
-        let mut last = match run {
-            Some(_) => self.values.text(self.values.len() - 1),
-            None => texts.next().filter(|first| is_normalised(first))?,
-        };
-        let mut order = run.map(|run| run.order);
-        for text in texts {
-            let step = compare(last, text);
-            if step.is_eq() || *order.get_or_insert(step) != step || !is_normalised(text) {
-                return None;
-            }
-            last = text;
-        }
-        run.or(Some(Run { start: self.values.len(), order: order? }))
-    }
-
-    /// Adds the values of the run to the index.
-    #[inline]
-    pub(super) fn end_run(&mut self) {
-        if let Some(run) = self.run.take() {
-            self.index_from(run.start);
-        }
-    }
-
-    fn index_from(&mut self, start: u32) {
-        for first in (start..self.values.len()).step_by(ROWS_MAX) {
-            let numbers = (first..self.values.len()).take(ROWS_MAX);
-            let hashes: Vec<u32> =
-                numbers.map(|number| self.known.hash(self.values.text(number))).collect();
-            self.known.prefetch(&hashes);
-            for (hash, number) in hashes.into_iter().zip(first..) {
-                self.known.insert_new(hash, number);
+        for ((text, hash), number) in texts.iter().zip(hashes).zip(numbers) {
+            let is_right_guess = *number < self.values.len()
+                && are_equal(self.values.bytes(*number), text.as_bytes());
+            if !is_right_guess {
+                *number = self.number_hashed(hash, text);
             }
         }
     }
+}
+
+/// Returns the text that all cells have. Columns that are constant or sorted often have one.
+fn only_text<'t>(texts: &[&'t str]) -> Option<&'t str> {
+    let first = *texts.first()?;
+    texts.iter().all(|text| are_equal(text.as_bytes(), first.as_bytes())).then_some(first)
 }
 
 impl Grid {
@@ -166,7 +125,6 @@ impl Grid {
         }
         block.cells.clear();
         block.rows = 0;
-        block.bytes = 0;
         !self.is_cut
     }
 
@@ -176,27 +134,31 @@ impl Grid {
         let cells = (self.rows + block.rows).saturating_mul(block.width);
         !self.is_cut
             && cells.saturating_sub(stored.sum()) <= self.left.cells
-            && block.bytes.saturating_mul(GROWTH_MAX) <= self.left.bytes
+            && block.bytes().saturating_mul(GROWTH_MAX) <= self.left.bytes
     }
 
     fn add_columns(&mut self, block: &Block<'_>) {
+        let mut texts = Vec::with_capacity(block.rows);
         let mut numbers = Vec::with_capacity(block.rows);
         for column in 0..block.width {
-            if self.drafts.len() <= column
-                && block.column(column).any(|text| !normalise(text).is_empty())
-            {
+            texts.clear();
+            texts.extend(block.column(column));
+            if self.drafts.len() <= column && texts.iter().any(|text| !normalise(text).is_empty()) {
                 self.drafts.resize_with(column + 1, Draft::new);
             }
             let Some(draft) = self.drafts.get_mut(column) else { continue };
 
-            let before = (draft.codes.len(), draft.values.text.len());
-            draft.number_all(|| block.column(column), &mut numbers);
-            let Some(last) = numbers.iter().rposition(|number| *number != EMPTY) else { continue };
+            let cells_before = draft.codes.len();
+            let bytes_before = draft.values.text.len();
+            draft.number_all(&texts, block.is_plain, &mut numbers);
+
             // Trailing empty cells are not stored, so the column is first padded up to this block.
+            let Some(last) = numbers.iter().rposition(|number| *number != EMPTY) else { continue };
             draft.codes.resize(self.rows);
             draft.codes.extend_from_slice(numbers.get(..=last).unwrap_or_default());
-            let cells = draft.codes.len().saturating_sub(before.0);
-            self.left.take(cells, draft.values.text.len() - before.1);
+
+            let added_cells = draft.codes.len().saturating_sub(cells_before);
+            self.left.take(added_cells, draft.values.text.len() - bytes_before);
         }
 
         self.close_gap(self.rows_seen.saturating_add(1));
@@ -238,20 +200,31 @@ mod tests {
         let mut one_by_one = Draft::new();
         let mut by_blocks = Draft::new();
         let mut numbers = Vec::new();
-        let mut blocks_in_sorted_runs = 0;
 
         for block in texts_in_and_out_of_order().chunks(ROWS_MAX) {
-            by_blocks.number_all(|| block.iter().map(String::as_str), &mut numbers);
+            let texts: Vec<&str> = block.iter().map(String::as_str).collect();
+            by_blocks.number_all(&texts, false, &mut numbers);
 
             let expected: Vec<_> = block.iter().map(|text| one_by_one.number(text)).collect();
             assert_eq!(numbers, expected);
-            blocks_in_sorted_runs += usize::from(by_blocks.run.is_some());
         }
+        assert!(!by_blocks.known.is_small(), "the last blocks must have been prefetched");
+    }
 
-        // The fast path for sorted values was used, and a value in its unfinished run is still found.
-        assert!(blocks_in_sorted_runs > 8, "{blocks_in_sorted_runs} blocks in runs");
-        assert!(by_blocks.run.is_some());
-        assert_eq!(by_blocks.number("new 7"), one_by_one.number("new 7"));
+    #[test]
+    fn a_column_that_is_only_appended_to_ends_up_the_same() {
+        let lines = texts_in_and_out_of_order();
+        let (first_lines, other_lines) = lines.split_at(100);
+        let mut grid = grid_by_single_rows(first_lines, GridBudget::of(0));
+
+        grid.reserve(lines.len(), first_lines.len());
+        assert!(grid.drafts[0].is_appending);
+        add_by_blocks(&mut grid, other_lines);
+        grid.merge_duplicates();
+
+        let looked_up = grid_by_single_rows(&lines, GridBudget::of(0));
+        assert_eq!(grid.drafts[0].values, looked_up.drafts[0].values);
+        assert_eq!(grid.drafts[0].codes, looked_up.drafts[0].codes);
     }
 
     fn grid_by_single_rows(lines: &[String], budget: GridBudget) -> Grid {
@@ -262,9 +235,8 @@ mod tests {
         grid
     }
 
-    fn grid_by_blocks(lines: &[String], budget: GridBudget) -> Grid {
-        let mut grid = Grid::new(budget);
-        let mut block = Block::default();
+    fn add_by_blocks(grid: &mut Grid, lines: &[String]) {
+        let mut block = Block::for_text(&lines.concat());
         for line in lines {
             let mut row: Vec<_> = line.split(';').map(Cow::from).collect();
             if !block.take(&mut row) && grid.add_block(&mut block) && !block.take(&mut row) {
@@ -272,7 +244,6 @@ mod tests {
             }
         }
         grid.add_block(&mut block);
-        grid
     }
 
     #[test]
@@ -284,7 +255,8 @@ mod tests {
         let few_bytes = GridBudget { cells: 1 << 20, bytes: 5_000 };
 
         for (budget, is_cut) in [(ample, false), (few_cells, true), (few_bytes, true)] {
-            let grid = grid_by_blocks(&lines, budget);
+            let mut grid = Grid::new(budget);
+            add_by_blocks(&mut grid, &lines);
 
             assert_eq!(describe(&grid), describe(&grid_by_single_rows(&lines, budget)));
             assert_eq!(grid.is_cut, is_cut);

@@ -14,7 +14,7 @@ use foldhash::fast::RandomState;
 use crate::model::column::Values;
 
 /// A table of up to this many slots is quick to reach, and is kept sparse to shorten its searches.
-const SMALL_SLOTS_MAX: usize = 1_024;
+const SMALL_SLOTS_MAX: usize = 4_096;
 
 /// A hash table with linear probing, whose keys are in a [`Values`].
 #[derive(Debug, Default)]
@@ -90,19 +90,16 @@ impl Index {
     }
 
     /// Inserts a value that is known to be missing.
-    pub(super) fn insert_new(&mut self, hash: u32, number: u32) {
+    fn insert_new(&mut self, hash: u32, number: u32) {
         if self.room == 0 {
             self.resize((2 * self.slots.len()).max(8));
         }
         self.place(Slot { hash, number });
     }
 
-    /// Reserves capacity for about `values` values in total.
-    pub(super) fn reserve(&mut self, values: usize) {
-        let length = values.saturating_add(values / 2);
-        if length > 2 * self.slots.len().max(SMALL_SLOTS_MAX) {
-            self.resize(length);
-        }
+    /// Returns whether the table and its texts stay in the processor's cache.
+    pub(super) const fn is_small(&self) -> bool {
+        self.slots.len() <= SMALL_SLOTS_MAX
     }
 
     #[cold]
@@ -126,7 +123,7 @@ impl Index {
 
     /// Loads the slots for these hashes into the cache. No load waits for another.
     pub(super) fn prefetch(&self, hashes: &[u32]) {
-        if self.slots.len() > SMALL_SLOTS_MAX {
+        if !self.is_small() {
             let slot = |hash: u32, step: usize| {
                 self.slots.get(self.home(hash) + step).map_or(0, |slot| slot.hash)
             };
@@ -143,7 +140,7 @@ impl Index {
         numbers.extend(
             hashes.iter().map(|hash| self.search(*hash, |_| true).unwrap_or(VACANT.number)),
         );
-        if self.slots.len() > SMALL_SLOTS_MAX {
+        if !self.is_small() {
             let ends = || {
                 numbers.iter().map(|number| values.ends.get(*number as usize).map_or(0, |end| *end))
             };
@@ -204,7 +201,6 @@ mod tests {
         for text in texts {
             let hash = change_hash(index.hash(text));
             let next = values.len();
-            index.reserve(if next == 300 { 3_001 } else { 0 });
             let number = index.find(hash, text, &values).unwrap_or_else(|vacancy| {
                 index.insert(vacancy, values.add(text).unwrap());
                 next

@@ -8,10 +8,10 @@ use super::footer::{is_marked_as_note, is_total, looks_like_data, may_be_note};
 use super::sample::{Look, Profile, Row, Sheet};
 use super::{Layout, SheetContext};
 use crate::limits::{FOOT_ROWS, LAYOUT_SAMPLE_ROWS};
-use crate::model::grid::{Grid, Marks};
+use crate::model::grid::{DataRows, Grid, Marks};
 
-/// Splits the rows of data into real ones and those that repeat a header row.
-pub(super) fn data_rows(sheet: &Sheet<'_>, layout: &Layout) -> (Vec<usize>, Vec<usize>) {
+/// Returns the rows of data, without those that repeat a header row.
+pub(super) fn data_rows(sheet: &Sheet<'_>, layout: &Layout) -> DataRows {
     let grid = sheet.grid;
     // The header of a single column may well be one of its values.
     let headers = layout.header.iter().map(|row| (*row, grid.filled(*row).collect::<Vec<_>>()));
@@ -23,16 +23,10 @@ pub(super) fn data_rows(sheet: &Sheet<'_>, layout: &Layout) -> (Vec<usize>, Vec<
             drafts.all(|draft| draft.code(row) == draft.code(*header))
         })
     };
-    let mut rows = Vec::with_capacity(layout.data.len());
-    let mut repeated = Vec::new();
-    for row in layout.data.clone() {
-        if repeats_header(row) {
-            repeated.push(row);
-        } else {
-            rows.push(row);
-        }
+    DataRows {
+        range: layout.data.clone(),
+        skipped: layout.data.clone().filter(|row| repeats_header(*row)).collect(),
     }
-    (rows, repeated)
 }
 
 pub(super) fn doubts(

@@ -3,7 +3,7 @@
 use super::FEW_ROWS_MAX;
 use crate::store::TableFile;
 use crate::text::bytes::random_texts;
-use crate::{Hint, Query, Table, Wish, read, read_input};
+use crate::{Column, Hint, Query, Table, Wish, read, read_input};
 
 const ROWS: usize = 400;
 
@@ -60,7 +60,7 @@ fn only_nearly_unique_texts_and_codes_stay_unsorted() {
     let table = unsorted_table(&ledger());
 
     let unsorted = table.columns.iter().filter(|column| column.is_unsorted);
-    let names: Vec<&str> = unsorted.map(|column| column.name()).collect();
+    let names: Vec<&str> = unsorted.map(Column::name).collect();
 
     assert_eq!(names, ["text", "kod"]);
 }

@@ -1,6 +1,6 @@
 //! Sorts the values of a column by integer keys, which is many times faster than comparing texts.
 //!
-//! Invariant: texts end up in the order of [`compare`]. Values that it or their ranks leave equal
+//! Invariant: texts end up in the order of [`compare`]. Those that it leaves equal
 //! are in the order of their bytes.
 
 use std::sync::LazyLock;
@@ -19,16 +19,9 @@ const KEPT_KEYS_MAX: usize = if cfg!(test) { 8 } else { 256 * 1024 };
 
 /// A key of 96 bits above a number of 32.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Keyed(u128);
+struct Keyed(u128);
 
 impl Keyed {
-    /// Makes a key that has the order of [`f64::total_cmp`].
-    pub(crate) fn new(rank: f64, code: u32) -> Self {
-        let bits = rank.to_bits();
-        let key = if rank.is_sign_negative() { !bits } else { bits | 1 << 63 };
-        Self(u128::from(key) << 32 | u128::from(code))
-    }
-
     const fn key(self) -> u128 {
         self.0 >> 32
     }
@@ -43,17 +36,6 @@ impl Keyed {
 fn sort_into_ties(entries: &mut [Keyed]) -> impl Iterator<Item = &mut [Keyed]> {
     entries.sort_unstable();
     entries.chunk_by_mut(|one, next| one.key() == next.key()).filter(|run| run.len() > 1)
-}
-
-/// Returns the codes of ranked values in order. Those of equal rank are ordered by `tie_key`.
-pub(crate) fn by_rank<K: Ord>(
-    mut ranks: Vec<Keyed>,
-    tie_key: impl Fn(u32) -> K,
-) -> impl Iterator<Item = u32> {
-    for tie in sort_into_ties(&mut ranks) {
-        tie.sort_by_cached_key(|entry| tie_key(entry.number()));
-    }
-    ranks.into_iter().map(Keyed::number)
 }
 
 /// Sorts the codes of texts.
@@ -240,14 +222,5 @@ mod tests {
             texts.sort_by(|one, other| compare(one, other).then_with(|| one.cmp(other)));
             assert_eq!(sorted_by_keys, texts);
         }
-    }
-
-    #[test]
-    fn equal_ranks_are_in_the_order_of_their_bytes() {
-        let texts = ["1.0", "-2", "1e+300", "01", "-0.5", "0", "1", "-1e+300"];
-        let ranks = (0..).zip(texts).map(|(code, text)| Keyed::new(text.parse().unwrap(), code));
-        let sorted = by_rank(ranks.collect(), |code| texts[code as usize]);
-        let sorted: Vec<&str> = sorted.map(|code| texts[code as usize]).collect();
-        assert_eq!(sorted, ["-1e+300", "-2", "-0.5", "0", "01", "1", "1.0", "1e+300"]);
     }
 }
