@@ -50,5 +50,6 @@ def test_the_benchmark_runs_beside_duckdb(trial, pytestconfig):
     if not pytestconfig.getoption("full"):
         pytest.skip("benchmarks run with scripts/interop --full")
     bench = [trial.binaries / "dela-testnet", "bench", "--quick", "--python", sys.executable]
-    only = ["--only=tables", "--only=analysis", "--only=time-series", "--only=long-table"]
+    names = ["tables", "reading", "analysis", "time-series", "long-table"]
+    only = [f"--only={name}" for name in names]
     subprocess.run([*bench, *only], check=True)

@@ -175,7 +175,9 @@ enum Measurement {
     Report,
     /// CPU time to share and query large tables, beside DuckDB
     Tables,
-    /// CPU time to read, group, download and run SQL on two kinds of ledger, beside DuckDB
+    /// CPU time and memory to share CSV files of nearly 1 GiB, beside DuckDB
+    Reading,
+    /// CPU time to group, download and run SQL on two kinds of ledger, beside DuckDB
     Analysis,
     /// CPU time to share and query a table with ten times the columns
     WideTables,
@@ -248,6 +250,7 @@ impl Measurement {
             Self::Pages => pages::measure(settings),
             Self::Report => report::measure(settings),
             Self::Tables => tables::measure(settings),
+            Self::Reading => tables::reading::measure(settings),
             Self::Analysis => tables::analysis::measure(settings),
             Self::WideTables => tables::wide::measure(settings),
             Self::MultiFile => tables::multi_file::measure(settings),
@@ -268,7 +271,10 @@ impl Measurement {
     }
 
     const fn needs_duckdb(self) -> bool {
-        matches!(self, Self::Tables | Self::LongTable | Self::Analysis | Self::TimeSeries)
+        matches!(
+            self,
+            Self::Tables | Self::Reading | Self::LongTable | Self::Analysis | Self::TimeSeries
+        )
     }
 
     fn name(self) -> &'static str {
@@ -287,6 +293,7 @@ impl Measurement {
             Self::Pages => pages::NAME,
             Self::Report => report::NAME,
             Self::Tables => tables::NAME,
+            Self::Reading => tables::reading::NAME,
             Self::Analysis => tables::analysis::NAME,
             Self::WideTables => tables::wide::NAME,
             Self::MultiFile => tables::multi_file::NAME,

@@ -12,6 +12,7 @@ pub(super) mod long_table;
 pub(super) mod multi_file;
 pub(super) mod night;
 mod node;
+pub(super) mod reading;
 pub(super) mod safeguards;
 pub(super) mod time_series;
 pub(super) mod upload;
@@ -28,6 +29,7 @@ use super::table::{Row, Unit, figure};
 use super::{Settings, progress};
 use duckdb::DuckDb;
 use node::{Client, Node, Page};
+use reading::Saving;
 
 /// The name of this benchmark.
 pub(super) const NAME: &str = "tables";
@@ -116,7 +118,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
         for (size, times) in sizes.into_iter().zip(&mut times) {
             progress(&format!("{NAME}: {size} rows, repeat {repeat} ..."));
             let mut run = Run::start(settings, size)?;
-            let reading = run.read(ledger::write)?.0;
+            let reading = run.read(ledger::write)?;
             let [page, sum] = [run.query(sorted_page)?, run.query(grouped_sum)?];
             times.push([page, sum, reading]);
             if repeat == settings.repeats {
@@ -178,27 +180,37 @@ impl Run {
         })
     }
 
-    /// Shares a ledger on the node and loads it into DuckDB. Also returns the peak memory.
-    fn read(&mut self, write: Generator) -> anyhow::Result<(Times, f64)> {
-        let path = self.node.scratch("ledger.csv");
-        let mut peak = 0.0;
+    /// Shares a table on the node and loads it into DuckDB.
+    fn read(&mut self, write: Generator) -> anyhow::Result<Times> {
+        Ok(self.read_saved(write, Saving::Utf8)?.0)
+    }
+
+    /// Like [`Self::read`], for a file that is saved in any way. Also returns the peak memory.
+    fn read_saved(&mut self, write: Generator, saving: Saving) -> anyhow::Result<(Times, f64)> {
+        let written = self.node.scratch("ledger.csv");
+        let mut peak_mb = 0.0;
         let mut duckdb = 0.0;
         let cost = self.node.cost(|seed| {
-            write(&path, self.rows, seed)?;
+            write(&written, self.rows, seed)?;
+            let path = saving.convert(&written)?;
             self.csv_bytes = fs::metadata(&path)?.len();
-            let before = self.node.file_bytes()?;
-            (self.dataset, peak) = self.node.with_workers(|| self.node.share(&path, self.rows))?;
-            self.stored_bytes = self.node.file_bytes()?.saturating_sub(before + self.csv_bytes);
+
+            let bytes_before = self.node.file_bytes()?;
+            (self.dataset, peak_mb) =
+                self.node.with_workers(|| self.node.share(&path, self.rows))?;
+            self.stored_bytes =
+                self.node.file_bytes()?.saturating_sub(bytes_before + self.csv_bytes);
+
             // Amounts would otherwise be floating-point numbers, whose sums are not exact.
             duckdb += self.duckdb.execute(&format!(
                 "CREATE OR REPLACE TABLE ledger AS \
-                 FROM read_csv({}, types = {{'belopp': 'DECIMAL(18, 2)'}})",
-                literal(&path)
+                 FROM read_csv({}, encoding = '{}', types = {{'belopp': 'DECIMAL(18, 2)'}})",
+                literal(&path),
+                saving.duckdb_encoding(),
             ))?;
-            Ok(())
+            Ok(fs::remove_file(&path)?)
         })?;
-        fs::remove_file(&path)?;
-        Ok((Times { dela: cost.milliseconds, duckdb: duckdb / figure(cost.calls) }, peak))
+        Ok((Times { dela: cost.milliseconds, duckdb: duckdb / figure(cost.calls) }, peak_mb))
     }
 
     /// Runs queries of one kind on both sides.

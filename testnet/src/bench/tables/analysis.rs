@@ -1,4 +1,4 @@
-//! Benchmark of reading, grouping, downloads and SQL beside DuckDB on one thread, on a plain ledger and
+//! Benchmark of grouping, downloads and SQL beside DuckDB on one thread, on a plain ledger and
 //! on one with high-cardinality columns.
 //!
 //! Invariant: a difference between the results of the two sides is an error.
@@ -43,14 +43,11 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     let mut rows = Vec::new();
     for (shape, write) in LEDGERS {
         let mut tasks = BTreeMap::<_, (f64, Vec<Times>)>::new();
-        let mut memory = Vec::new();
-        let mut note = String::new();
         for repeat in 1..=settings.repeats {
             progress(&format!("{NAME}: {shape} ledger of {size} rows, repeat {repeat} ..."));
             let mut run = Run::start(settings, size)?;
-            let (reading, peak) = run.read(write)?;
+            run.read(write)?;
             for (task, target, times) in [
-                ("reading", 2.0, reading),
                 (
                     "grouping by two columns",
                     1.0,
@@ -71,12 +68,6 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
             ] {
                 tasks.entry(task).or_insert((target, Vec::new())).1.push(times);
             }
-
-            let [file, stored] = [run.csv_bytes, run.stored_bytes].map(|bytes| figure(bytes) / 1e6);
-            memory.push(peak / file);
-            note = format!(
-                "{peak:.0} MB for a file of {file:.0} MB, whose stored table has {stored:.0} MB"
-            );
         }
 
         for (task, (target, times)) in tasks {
@@ -90,17 +81,6 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
                     .note(note.unwrap_or_default()),
             );
         }
-
-        rows.push(
-            Row::new(
-                NAME,
-                format!("reading, {shape}: peak memory / file size"),
-                Unit::Ratio,
-                memory,
-            )
-            .at_most(1.0)
-            .note(note),
-        );
     }
     Ok(rows)
 }

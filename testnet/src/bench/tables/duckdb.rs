@@ -15,7 +15,7 @@ use super::node::Page;
 const DRIVER: &str = include_str!("duckdb_driver.py");
 
 const HINT: &str = "hint: run `python3 -m venv target/duckdb && target/duckdb/bin/pip install \
-    duckdb==1.5.5` and pass `--python target/duckdb/bin/python`, or pass `--skip tables`";
+    duckdb==2.0.1` and pass `--python target/duckdb/bin/python`, or pass `--skip tables`";
 
 /// A running DuckDB.
 #[derive(Debug)]

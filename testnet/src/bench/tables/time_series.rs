@@ -89,7 +89,7 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
         progress(&format!("{NAME}: {size} rows, repeat {repeat} ..."));
         let mut run = Run::start(settings, size)?;
         repeats.push([
-            run.read(write)?.0,
+            run.read(write)?,
             run.query(sum_by_day)?,
             run.query(filtered_sum_by_day)?,
             run.query(page_of_one_day)?,
