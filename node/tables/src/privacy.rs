@@ -31,6 +31,7 @@ use crate::model::table::Table;
 use crate::privacy::identity_number::candidates;
 use crate::read::{Hint, Unreadable, input::Input, read_input};
 use crate::schema::{Dialect, Status, TableSchema};
+use crate::text::kind::Kind;
 use crate::text::sentence::Sentence;
 pub(crate) use findings::values_with_identity_numbers;
 pub use findings::{Finding, findings};
@@ -104,11 +105,9 @@ impl<'a> PrivacyCheck<'a> {
             has_schemas: schemas.is_none_or(|schemas| !schemas.is_empty()),
             inferred: None,
         };
-        let may_differ = schemas
-            .unwrap_or_default()
-            .iter()
-            .any(|schema| may_differ_from_inference(schema.status, &schema.dialect));
-        Self { inferred: may_differ.then(|| check.infer()), ..check }
+        let needs_inference =
+            schemas.unwrap_or_default().iter().any(probably_differs_from_inference);
+        Self { inferred: needs_inference.then(|| check.infer()), ..check }
     }
 
     fn infer(&self) -> InferredFindings {
@@ -123,9 +122,12 @@ impl<'a> PrivacyCheck<'a> {
         let given = tables.as_deref().unwrap_or_default();
         let (mut in_tables, cells) = findings::in_tables(given);
         let mut log = walk::search(self.input, self.name, given, &cells);
-        if self.has_schemas
-            && given.iter().any(|schema| may_differ_from_inference(schema.status, &schema.dialect))
-        {
+
+        let may_differ = |table: &Table| {
+            let is_stated = table.status == Status::Confirmed || has_unusual_layout(&table.dialect);
+            is_stated && !single_pass::is_as_inferred(table)
+        };
+        if self.has_schemas && given.iter().any(may_differ) {
             let inferred = self.inferred.take().unwrap_or_else(|| self.infer());
             add_missed(inferred, &cells, &mut in_tables, &mut log);
         }
@@ -136,10 +138,26 @@ impl<'a> PrivacyCheck<'a> {
     }
 }
 
-/// Returns whether a schema may have left rows out of a table or changed its column names.
-fn may_differ_from_inference(status: Status, dialect: &Dialect) -> bool {
-    status == Status::Confirmed
-        || dialect.header_rows.as_ref().is_some_and(|rows| *rows != [1])
+/// Returns whether a file will probably have to be read without its schema too. Most confirmed
+/// schemas of CSV files only repeat what inference finds, which the reader can tell.
+fn probably_differs_from_inference(schema: &TableSchema) -> bool {
+    let dialect = &schema.dialect;
+    let is_plain_text = schema.source.is_empty()
+        && dialect.delimiter.is_some()
+        && dialect.encoding.as_deref().is_none_or(|encoding| encoding == "utf-8");
+    let changes_columns = schema.columns.iter().any(|column| {
+        column.header.is_some()
+            || column.meaning.convention.is_some()
+            || column.kind == Some(Kind::Geometry)
+    });
+
+    has_unusual_layout(dialect)
+        || (schema.status == Status::Confirmed && (!is_plain_text || changes_columns))
+}
+
+/// Returns whether a table is anything but a header in the first row and data in all the others.
+fn has_unusual_layout(dialect: &Dialect) -> bool {
+    dialect.header_rows.as_ref().is_some_and(|rows| *rows != [1])
         || dialect.unit_row.is_some()
         || dialect.range.is_some()
         || dialect.first_row.is_some_and(|row| row > 2)

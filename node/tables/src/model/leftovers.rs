@@ -20,6 +20,8 @@ const ROOM_BYTES_MIN: usize = 64 * 1024;
 pub(crate) struct Leftovers {
     /// Whether nothing is missing. If not, the other fields are empty.
     pub(crate) is_complete: bool,
+    /// Whether reading the file without a schema finds the same cells, header and rows.
+    pub(crate) is_layout_inferred: bool,
     /// The text that the file's syntax was detected from.
     pub(crate) beginning: String,
     pub(crate) delimiter: Option<char>,

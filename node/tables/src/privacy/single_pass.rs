@@ -33,6 +33,17 @@ pub(super) fn is_enough(tables: &[Table], numbers: &CellNumbers) -> bool {
         && !has_unjudged_number(table, numbers)
 }
 
+/// Returns whether reading the file again without its schema would give the same cells under the
+/// same names.
+pub(super) fn is_as_inferred(table: &Table) -> bool {
+    let is_unchanged = |column: &Column| {
+        column.header.is_none() && column.kind() != Kind::Geometry && !has_rewritten_cells(column)
+    };
+    // A schema may state that backslashes are escapes.
+    let has_backslash = table.leftovers.lines.contains('\\');
+    table.leftovers.is_layout_inferred && !has_backslash && table.columns.iter().all(is_unchanged)
+}
+
 /// Returns whether the second pass would search a file that begins like this line by line.
 fn is_plain_text(beginning: &str) -> bool {
     is_delimited(beginning.as_bytes(), beginning)

@@ -61,7 +61,7 @@ pub(crate) struct SheetContext {
 }
 
 /// Where the parts of a table are, as rows of its grid.
-#[derive(Debug, Clone, Default)]
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
 struct Layout {
     header: Vec<usize>,
     units: Option<usize>,
@@ -130,6 +130,10 @@ pub(crate) fn table(grid: Grid, mut around: SheetContext) -> Option<Table> {
     }
 
     add_leftover_cells(&mut around, &grid, &layout, repeated);
+    around.leftovers.is_layout_inferred = around.leftovers.is_layout_inferred
+        && headings.iter().all(|heading| heading.corrected_name.is_none())
+        && is_inferred(&layout, &sheet, &around.dialect);
+
     let (title, mut notes) = title_and_notes(&grid, &layout, around.name, &around.above);
     notes.extend(notes_below(&around.below));
     let dialect = Dialect {
@@ -163,6 +167,12 @@ pub(crate) fn table(grid: Grid, mut around: SheetContext) -> Option<Table> {
         table.warn(warning);
     }
     Some(table)
+}
+
+/// Returns whether a sheet gets the same layout without its dialect.
+fn is_inferred(layout: &Layout, sheet: &Sheet<'_>, dialect: &Dialect) -> bool {
+    let unstated = Dialect::default();
+    *dialect == unstated || *layout == resolve::layout(sheet, &unstated, &mut Vec::new())
 }
 
 /// Adds the cells of the rows that are not data to the leftovers, if the grid has all cells as they

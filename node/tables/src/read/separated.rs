@@ -127,6 +127,7 @@ impl Reader {
             if dialect.delimiter.is_none() { delimiter_doubt(parts.body, syntax) } else { None };
 
         let mut leftovers = Leftovers::new(text, length, syntax.delimiter);
+        leftovers.is_layout_inferred = syntax.delimiter == parts.delimiter;
         leftovers.add_lines(parts.preamble);
 
         let mut around = SheetContext { marks, dialect, leftovers, ..SheetContext::default() };

@@ -2,9 +2,9 @@
 
 use std::io::Write as _;
 
-use super::is_enough;
+use super::{is_as_inferred, is_enough};
 use crate::privacy::findings;
-use crate::schema::TableSchema;
+use crate::schema::{Status, TableSchema};
 use crate::text::bytes::random_texts;
 use crate::{Hint, Input, PrivacyCheck, PrivacyReport, check_privacy, read_input, read_with};
 
@@ -107,6 +107,37 @@ fn a_dash_that_the_stated_encoding_hides_is_found() {
     schema.dialect.encoding = Some("ibm850".to_owned());
 
     assert_eq!(check_by(&file, &[schema]).report.findings.len(), 1);
+}
+
+/// Returns the schema that is inferred for a file, as a publisher confirms it.
+fn confirmed_schema(file: &str) -> TableSchema {
+    let tables = read_with(file.as_bytes(), Hint::default(), &[]).unwrap();
+    TableSchema { status: Status::Confirmed, ..tables[0].schema() }
+}
+
+#[test]
+fn a_schema_that_repeats_the_inference_needs_no_second_reading() {
+    let file = ledger("");
+
+    let tables = read_input(&file.as_bytes().into(), Hint::default(), &[confirmed_schema(&file)]);
+
+    assert!(is_as_inferred(&tables.unwrap()[0]));
+}
+
+#[test]
+fn a_label_that_the_schema_renames_or_skips_still_counts() {
+    // The number has lost its leading zeros, so only its long label shows what it is.
+    let file = "Den sökandes personnummer;belopp\n1011238;5\n1011239;6\n";
+    let mut renaming = confirmed_schema(file);
+    renaming.columns[0].header =
+        Some(core::mem::replace(&mut renaming.columns[0].name, "nr".into()));
+    let mut without_header = confirmed_schema(file);
+    without_header.dialect.header_rows = Some(Vec::new());
+    without_header.columns.clear();
+
+    for schema in [renaming, without_header] {
+        assert_eq!(check_by(file.as_bytes(), &[schema]).report.findings.len(), 1);
+    }
 }
 
 #[test]
