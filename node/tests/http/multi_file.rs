@@ -24,6 +24,7 @@ mod periods;
 mod property;
 mod reading;
 mod stating;
+mod unsorted;
 mod untidy;
 
 const JANUARY: u32 = 1;
