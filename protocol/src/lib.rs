@@ -72,6 +72,7 @@ pub mod specification;
 pub mod store;
 #[doc(hidden)]
 pub mod summary;
+#[doc(hidden)]
 pub mod table_details;
 pub mod table_schema;
 pub mod time;

@@ -29,6 +29,7 @@ pub const SHARED_FILE_BYTES_MAX: u64 = 1024 * 1024 * 1024;
 
 /// The maximum number of shared files per dataset: fifty years of monthly files. Their list must fit
 /// in one record.
+#[doc(hidden)]
 pub const DATASET_FILES_MAX: usize = 600;
 
 /// The most files whose list has the whole outlines of all their tables, and the most multi-file
@@ -41,6 +42,7 @@ pub const FILE_GROUPING_BYTES_MAX: usize = 32 * 1024;
 
 /// The maximum size of the statement of the addresses and periods of a dataset's tables, which every
 /// query reads. A part takes about 45 bytes, and a renamed file 70.
+#[doc(hidden)]
 pub const TABLE_DETAILS_BYTES_MAX: usize = 96 * 1024;
 
 /// The maximum number of editions listed for one file. This covers a year of monthly updates, or a
@@ -239,6 +241,7 @@ pub const SEQS_PER_KEY: u64 = 1 << 52;
 
 /// The number of members that must report their state of this node's own catalogue before it resumes
 /// publishing after data loss, unless there are fewer. A single peer may be outdated or dishonest.
+#[doc(hidden)]
 pub const RECOVERY_ANSWERS_MIN: usize = 2;
 
 /// The number of such reports after which the node waits for no more. Each one lowers the risk that
@@ -553,12 +556,15 @@ pub const CAMPAIGN_DESCRIPTION_CHARS_MAX: usize = 2_000;
 pub const CAMPAIGNS_PER_AGENCY_MAX: usize = 10;
 
 /// The most characters in a notice's title: two lines.
+#[doc(hidden)]
 pub const NOTICE_TITLE_CHARS_MAX: usize = 120;
 
 /// The most characters in a notice's text, which every member's to-do list shows in full.
+#[doc(hidden)]
 pub const NOTICE_TEXT_CHARS_MAX: usize = 500;
 
 /// The most coming notices of one agency that nodes show, so that it cannot fill the to-do lists.
+#[doc(hidden)]
 pub const NOTICES_PER_AGENCY_MAX: usize = 5;
 
 /// The most figures in a monthly summary, which leaves room for later releases.

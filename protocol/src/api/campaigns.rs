@@ -92,8 +92,10 @@ pub struct CampaignParty {
     pub via: Option<String>,
     /// Its id, if it is a member that has not joined.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
     pub agency: Option<String>,
     /// Its e-mail address, if it is such a member and has published one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
     pub email: Option<String>,
 }

@@ -33,6 +33,7 @@ pub struct UploadNotices {
     pub part_of: Option<String>,
     /// The file's period in that table, if the table has stated periods.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
     pub period: Option<String>,
     /// Whether the node had lost or damaged these bytes, and has stored them again.
     #[serde(skip_serializing_if = "core::ops::Not::not", default)]
@@ -45,6 +46,7 @@ pub struct UploadNotices {
     pub warnings: Vec<Finding>,
     /// The names of all files that have returned from the trash.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[doc(hidden)]
     pub restored_files: Vec<String>,
 }
 

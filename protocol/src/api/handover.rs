@@ -45,6 +45,7 @@ pub struct HandoverEntry {
     pub title: String,
     /// Whether it is a specification. Its `iri` is then that of the former author's record.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    #[doc(hidden)]
     pub is_specification: bool,
     /// The number of its shared files.
     pub files: u64,

@@ -86,9 +86,11 @@ pub struct Job {
     pub files: Vec<JobFile>,
     /// The name of its file in the dataset, if a person has renamed the file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
     pub published_as: Option<String>,
     /// When its source last had new data, even if those were held.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
     pub changed_at: Option<Timestamp>,
 }
 

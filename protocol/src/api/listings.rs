@@ -40,6 +40,7 @@ pub struct SourcePublishers {
     pub other_publishers: Vec<PublisherCount>,
     /// The published entries that the source names, but did not describe whole. They stay as they were.
     #[serde(default, skip_serializing_if = "is_zero")]
+    #[doc(hidden)]
     pub undescribed: u64,
 }
 
@@ -63,6 +64,7 @@ pub struct ListingCounts {
     pub excluded: u64,
     /// The datasets that are left out because they are listed under another IRI.
     #[serde(default, skip_serializing_if = "is_zero")]
+    #[doc(hidden)]
     pub repeated: u64,
     /// The listed datasets whose publisher has no name. Its number or a host name stands in for it.
     pub unnamed: u64,
@@ -204,6 +206,7 @@ pub struct OrganisationExclusion {
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
+#[doc(hidden)]
 pub struct Takeover {
     /// The URL of the catalogue that has them, unless the agency publishes them already.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -214,6 +217,7 @@ pub struct Takeover {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
+#[doc(hidden)]
 pub struct TakeoverReport {
     /// The id of the source, if a URL was given.
     pub source: Option<String>,

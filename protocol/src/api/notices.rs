@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
+#[doc(hidden)]
 pub struct NewNotice {
     /// The title.
     pub title: String,
@@ -21,6 +22,7 @@ pub struct NewNotice {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
+#[doc(hidden)]
 pub struct NoticeList {
     /// The notices, by day.
     pub notices: Vec<NoticeSummary>,
@@ -30,6 +32,7 @@ pub struct NoticeList {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
+#[doc(hidden)]
 pub struct NoticeSummary {
     /// Its id.
     pub id: String,

@@ -29,6 +29,7 @@ pub struct RemovalReport {
     pub backups: Vec<KeptBackup>,
     /// Whether a peer reports a second node with the agency's keys, which then deletes the file too.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    #[doc(hidden)]
     pub has_twin: bool,
 }
 

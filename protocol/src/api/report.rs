@@ -20,6 +20,7 @@ pub struct NetworkReport {
     pub new_members: Vec<String>,
     /// The names of the members that resigned or were removed in the period.
     #[serde(default)]
+    #[doc(hidden)]
     pub left_members: Vec<String>,
     /// The figures.
     pub sections: Vec<ReportSection>,
@@ -96,6 +97,7 @@ pub struct ReportFigure {
     pub page: Option<String>,
     /// Whether a short presentation can leave it out, because another figure says much the same.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    #[doc(hidden)]
     pub is_secondary: bool,
 }
 

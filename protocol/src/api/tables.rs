@@ -32,9 +32,11 @@ pub struct MultiFileTableView {
     pub renamed: BTreeMap<String, String>,
     /// Its periods, if its publisher has stated them. The description of a dataset leaves them out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
     pub calendar: Option<TableCalendar>,
     /// The periods that its publisher is asked to confirm. Only the publisher's own node has them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
     pub proposed_calendar: Option<TableCalendar>,
     /// Its URLs.
     #[serde(flatten)]
@@ -45,6 +47,7 @@ pub struct MultiFileTableView {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
+#[doc(hidden)]
 pub struct TableCalendar {
     /// The length of a period: `day`, `week`, `month`, `quarter` or `year`.
     pub length: String,
@@ -60,6 +63,7 @@ pub struct TableCalendar {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[cfg_attr(feature = "openapi", derive(utoipa::ToSchema))]
 #[non_exhaustive]
+#[doc(hidden)]
 pub struct TablePeriod {
     /// Its name, such as `2025-03`, `2025-Q1`, `2025` or `2024-07/2025-06`.
     pub period: String,
@@ -88,6 +92,7 @@ pub struct DataUrls {
     pub rows_url: Option<String>,
     /// The lasting address of the table that it is, or is a part of. A query takes it as `_file`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
     pub address: Option<String>,
 }
 
@@ -111,16 +116,20 @@ pub struct TableChange {
     /// The length of the table's periods: `day`, `week`, `month`, `quarter` or `year`. Each file then
     /// gets the period that its dates or its name show. `none` states that the files are not periods.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
     pub periods: Option<String>,
     /// Whether each file is a snapshot, such as one year's pupils, which must not be added to the others.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
     pub snapshots: Option<bool>,
     /// Other periods than the proposed ones, by the names of their files.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    #[doc(hidden)]
     pub period_of: BTreeMap<String, String>,
     /// The files that have all rows of their period although days are empty, or that add to another
     /// file of their period.
     #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[doc(hidden)]
     pub whole: Vec<String>,
     /// Whether to undo the table. Its files stay shared.
     pub dissolve: bool,

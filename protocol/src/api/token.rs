@@ -150,6 +150,7 @@ pub struct Resumed {
     /// The members whose answers the node needs before it publishes, because it has lost data. With
     /// `accept_loss`, those that it continues without.
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
+    #[doc(hidden)]
     pub silent_members: Vec<String>,
 }
 

@@ -16,6 +16,7 @@ use crate::store::Store;
 /// The answers that a node with lost data has, while they are too few.
 #[derive(Debug, Clone, PartialEq, Eq)]
 #[non_exhaustive]
+#[doc(hidden)]
 pub struct MissingAnswers {
     /// The peers that have answered.
     pub answered: BTreeSet<NodeId>,
@@ -26,6 +27,7 @@ pub struct MissingAnswers {
 
 impl<S: Store> Replica<S> {
     /// Returns who has answered and who has not, if the node has lost data and needs more answers.
+    #[doc(hidden)]
     pub fn missing_answers(&self) -> Option<MissingAnswers> {
         let gate = &self.own.as_ref()?.gate;
         let is_satisfied = gate.has_answer() && self.has_enough_answers();
@@ -37,6 +39,7 @@ impl<S: Store> Replica<S> {
 
     /// Lets the node continue on the answers that it has, because a person accepts that what only the
     /// silent members hold is lost. Does nothing before the first answer.
+    #[doc(hidden)]
     pub fn accept_missing_answers(&mut self) {
         if let Some(own) = &mut self.own
             && own.gate.has_answer()
@@ -47,6 +50,7 @@ impl<S: Store> Replica<S> {
 
     /// Sets further agencies that count as members of an open federation until the gate opens. A node that has
     /// lost its store may know them only from its address book.
+    #[doc(hidden)]
     pub fn expect_answers_from(&mut self, agencies: impl IntoIterator<Item = AgencyId>) {
         if let Some(own) = &mut self.own
             && !own.gate.is_open()

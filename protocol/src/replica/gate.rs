@@ -204,6 +204,7 @@ impl<S: Store> Replica<S> {
 
     /// Makes a pending confirmation need as many answers as a recovery. Call it after
     /// [`Self::confirm`], if the data is known to be an old copy.
+    #[doc(hidden)]
     pub fn note_old_copy(&mut self) {
         if let Some(own) = self.own.as_mut().filter(|own| !own.gate.is_open()) {
             own.gate.has_gone_back = true;
@@ -214,6 +215,7 @@ impl<S: Store> Replica<S> {
     /// the backup's records have been published.
     ///
     /// If the peers that answer have nothing, the gate opens with an empty catalogue.
+    #[doc(hidden)]
     pub fn recover_from_backup(&mut self) {
         if let Some(own) = &mut self.own {
             own.gate = Gate { has_backup: true, ..Gate::recovering() };

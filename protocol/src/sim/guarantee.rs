@@ -281,6 +281,7 @@ impl Simulation {
 
     /// Returns for how many entities the last acknowledged change is gone. After a run without a
     /// violation, these losses are all outside the guarantee of recovery.
+    #[doc(hidden)]
     pub fn losses(&self) -> usize {
         let mut losses = 0;
         for publisher in self.nodes.iter().take(self.honest) {
@@ -294,6 +295,7 @@ impl Simulation {
     }
 
     /// Returns how many answers the guarantee of recovery was checked against.
+    #[doc(hidden)]
     pub const fn witnesses(&self) -> usize {
         self.witnesses
     }

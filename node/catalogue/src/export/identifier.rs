@@ -35,6 +35,7 @@ impl<'a> Document<'a> {
     /// Sets each entry's `dcterms:identifier` to its IRI. The agency's own identifiers move to
     /// `adms:identifier`, DCAT-AP's property for other identifiers.
     #[must_use]
+    #[doc(hidden)]
     pub fn identified_by_iri<'b>(mut self, entries: impl IntoIterator<Item = &'b str>) -> Self {
         let entries: BTreeSet<&str> = entries.into_iter().collect();
         for (subject, predicate, object) in core::mem::take(&mut self.triples) {

@@ -32,10 +32,13 @@ pub struct FullConfig {
     #[serde(flatten)]
     pub base: Config,
     /// A Unix socket on which HTTP is served, in place of the address `http`.
+    #[doc(hidden)]
     pub http_socket: Option<PathBuf>,
     /// The only networks from which credentials are accepted, besides the node's own machine.
+    #[doc(hidden)]
     pub staff_networks: Option<Vec<String>>,
     /// The disk space for the data folder. The quotas that are not set follow from it.
+    #[doc(hidden)]
     pub disk_budget: Option<DiskBudget>,
     /// The proxy, certificate authorities and credentials for requests to other machines.
     pub outbound: OutboundSettings,

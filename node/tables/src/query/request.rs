@@ -45,6 +45,7 @@ pub struct GroupBy {
     pub period: Option<Period>,
     /// Whether texts that differ only in letter case form one group.
     #[serde(default, skip_serializing_if = "core::ops::Not::not")]
+    #[doc(hidden)]
     pub ignores_case: bool,
 }
 
