@@ -121,7 +121,7 @@ impl From<RuleError> for ApiError {
             RuleError::Index(error) => return error.into(),
             RuleError::Own => (
                 Kind::BadContent,
-                "to remove a file of your own from every node, use `dela put --remove`",
+                "to remove a file of your own from every node, use `dela remove`",
             ),
             RuleError::NoRule { .. } => {
                 (Kind::NotFound, "`dela replicas` (GET /api/v1/replicas) lists the rules")

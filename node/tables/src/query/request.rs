@@ -238,8 +238,8 @@ fn takes_no_value(name: &str, value: &str) -> Unanswerable {
     Unanswerable(Refusal::with_hint(
         sentence!("{name} ska inte ha något värde.", "{name} takes no value"),
         sentence!(
-            "Skriv bara {name}. Lägg till {name}__greater={value} för att filtrera på det.",
-            "use {name} alone; to filter on it, add {name}__greater={value}"
+            "Skriv bara {name}. Lägg till {name}__gte={value} för att filtrera på det.",
+            "use {name} alone; to filter on it, add {name}__gte={value}"
         ),
     ))
 }
