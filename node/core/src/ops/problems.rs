@@ -56,7 +56,7 @@ pub mod went_back;
 pub(crate) mod withdrawals;
 
 /// The kinds whose metrics are exported even at zero.
-pub const KINDS: [&str; 26] = [
+pub const KINDS: [&str; 28] = [
     backup::KIND,
     health::KIND,
     council::KIND,
@@ -75,6 +75,8 @@ pub const KINDS: [&str; 26] = [
     periods::KIND,
     redaction::KIND,
     settings::KIND,
+    shared::CAMPAIGN,
+    shared::SPECIFICATION,
     sign_in::KIND,
     sources::KIND,
     state::KIND,

@@ -121,6 +121,21 @@ async fn a_broken_link_is_announced_once_when_it_breaks_and_once_when_it_works_a
     assert_contains(&metrics(&node).await, "dela_problems{kind=\"link\",state=\"bad\"} 0");
 }
 
+#[tokio::test]
+async fn every_kind_of_problem_in_the_manual_has_a_metric_before_it_occurs() {
+    let manual = include_str!("../../../../docs/reference/problems.md");
+    let (_, from_table) = manual.split_once("| Kind | Urgent | Not urgent |").unwrap();
+    let (table, _) = from_table.split_once("\n\n").unwrap();
+    let kinds: Vec<_> = table.lines().filter_map(|row| row.split('`').nth(1)).collect();
+    assert!(kinds.contains(&"campaign"), "{kinds:?}");
+
+    let metrics = metrics(&empty_node()).await;
+
+    for kind in kinds {
+        assert_contains(&metrics, &format!("dela_problems{{kind=\"{kind}\",state=\"bad\"}}"));
+    }
+}
+
 async fn assert_every_view_shows_a_link_broken_since(node: &Node, since: Timestamp) {
     let problem = problems_of_kind(node, "link").await.remove(0);
     assert_eq!(problem.state, HealthState::Bad);
