@@ -205,6 +205,14 @@ def mount():
         subprocess.run(["umount", "--lazy", folder], check=True)
 
 
+def test_compacting_a_running_node_asks_to_stop_it(trial):
+    node = Node(trial, "Provby")
+    node.configure("")
+    node.start()
+
+    require_failure(node.delad("compact"), "stop it, and repeat the command")
+
+
 def test_a_restore_works_on_mount_points_and_names_too_small_a_disk(trial, mount):
     node = Node(trial, "Provby")
     for folder in [node.data, node.data / "files", node.data / "store"]:

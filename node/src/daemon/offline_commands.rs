@@ -180,8 +180,10 @@ pub(super) fn went_back(config: &Config) -> Result<String, CommandError> {
 /// Compacts the store, and reports how much space that freed.
 pub(super) fn compact(config: &Config) -> Result<String, CommandError> {
     const MEGABYTE: u64 = 1_000_000;
-    let compacted =
-        dela_store::compact(&config.data.join(data_folder::STORE)).map_err(store_error)?;
+    let compacted = match dela_store::compact(&config.data.join(data_folder::STORE)) {
+        Err(StoreError::InUse { .. }) => return Err(CommandError::NotStopped),
+        result => result?,
+    };
     let [before, now] = [compacted.before, compacted.now].map(|bytes| bytes.div_ceil(MEGABYTE));
     if now == before {
         return Ok(format!("the store uses {now} MB; there is no space to free\n"));
