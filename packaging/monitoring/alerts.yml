@@ -17,7 +17,7 @@ groups:
           description: "See `systemctl status dela` and `journalctl -u dela`."
       - alert: DelaUrgentProblem
         # These kinds concern the node itself. A failing job or source can wait for office hours.
-        expr: dela_problems{state="bad", kind=~"backup|council|health|key"} > 0
+        expr: dela_problems{state="bad", kind=~"backup|council|health|key|restore|state"} > 0
         for: 10m
         labels:
           severity: page
@@ -26,7 +26,7 @@ groups:
           description: "Run `dela doctor` on the node, or sign in to the web UI, to see each cause and remedy."
       - alert: DelaProblem
         # The rule above covers the rest.
-        expr: dela_problems > 0 unless dela_problems{state="bad", kind=~"backup|council|health|key"}
+        expr: dela_problems > 0 unless dela_problems{state="bad", kind=~"backup|council|health|key|restore|state"}
         for: 1h
         labels:
           severity: ticket
