@@ -81,7 +81,7 @@ pub fn table_json(data: &[u8]) {
 pub fn table_pages(data: &[u8]) {
     const APIS: [Api; 6] =
         [Api::RowStore, Api::DataStore, Api::Features, Api::Wfs, Api::ArcGis, Api::OData];
-    let Some((first, data)) = data.split_first() else { return };
+    let Some((selector, data)) = data.split_first() else { return };
     let url = || "https://a.example/t".to_owned();
 
     for format in [FileFormat::Csv, FileFormat::Json] {
@@ -91,17 +91,21 @@ pub fn table_pages(data: &[u8]) {
             format: Some(format),
         };
         // The low three bits select the task: 0 to 5 are `APIS`, 6 is PxWeb and 7 is `Linked`.
-        let task = APIS
-            .get(usize::from(first % 8))
-            .or((first % 8 == 7).then_some(&Api::Linked))
-            .map_or(pxweb, |it| Task::Pages(*it, url(), format));
-        let task = if first & 0x40 == 0 { task } else { Task::Flattened(Box::new(task)) };
+        let task_number = selector % 8;
+        let task = match APIS.get(usize::from(task_number)) {
+            Some(api) => Task::Pages(*api, url(), format),
+            None if task_number == 7 => Task::Pages(Api::Linked, url(), format),
+            None => pxweb,
+        };
+        let is_flattened = selector & 0x40 != 0;
+        let task = if is_flattened { Task::Flattened(Box::new(task)) } else { task };
 
-        let mut responses = parts(data);
+        let mut responses = split_input(data);
         let mut spool = Vec::new();
         let mut file = Vec::new();
         let mut server = |request: &PageRequest| {
-            let host = url::Url::parse(&request.url).map(|it| it.origin().ascii_serialization());
+            let host =
+                url::Url::parse(&request.url).map(|parsed| parsed.origin().ascii_serialization());
             assert_eq!(host.as_deref(), Ok("https://a.example"), "a link left the server");
             let body = responses.next().ok_or(Failure::Request(Some(404)))?;
             Ok(collect::PageResponse::new(request.url.clone(), None, body.to_vec()))
@@ -121,7 +125,7 @@ pub fn table_px(data: &[u8]) {
 
 /// The responses of a PxWeb server: some JSON, and the PC-Axis response to a query.
 pub fn table_pxweb(data: &[u8]) {
-    let mut parts = parts(data);
+    let mut parts = split_input(data);
     let json = parts.next().unwrap_or_default();
     let answer = parts.next().unwrap_or_default();
     let limits = ServerLimits::parse(json);
@@ -133,7 +137,7 @@ pub fn table_pxweb(data: &[u8]) {
 
     let queries = pxweb::counting_queries(json);
     let counts: Vec<_> =
-        (0..queries.len()).map(|at| pxweb::count_values(json, at, answer)).collect();
+        (0..queries.len()).map(|index| pxweb::count_values(json, index, answer)).collect();
     for cells_max in [1, 4, u64::MAX] {
         let Some(plan) = Plan::with_counts(json, cells_max, &counts) else {
             return assert!(!pxweb::is_description(json), "a description gives no query");
@@ -167,7 +171,7 @@ pub fn table_geopackage(data: &[u8]) {
 /// The parts of a shapefile: shapes, attributes, projection and encoding.
 pub fn table_shape(data: &[u8]) {
     let names = ["a.shp", "a.dbf", "a.prj", "a.cpg"].map(str::as_bytes);
-    check_file(&stored_zip(names.into_iter().zip(parts(data))), "a.zip");
+    check_file(&stored_zip(names.into_iter().zip(split_input(data))), "a.zip");
 }
 
 /// HTML tables, and the XML workbooks of Excel 2003.
@@ -189,7 +193,7 @@ pub fn table_xlsx(data: &[u8]) {
     const RELATIONS: &str = r#"<Relationship Id="1" Type="/worksheet" Target="sheet.xml"/>
         <Relationship Id="2" Type="/sharedStrings" Target="strings.xml"/>
         <Relationship Id="3" Type="/styles" Target="styles.xml"/>"#;
-    let mut parts = parts(data);
+    let mut parts = split_input(data);
     let members = [
         ("xl/sheet.xml", ""),
         ("xl/strings.xml", ""),
@@ -205,7 +209,7 @@ pub fn table_xlsx(data: &[u8]) {
 /// The content and the styles of an OpenDocument spreadsheet.
 pub fn table_ods(data: &[u8]) {
     let names = ["content.xml", "styles.xml"].map(str::as_bytes);
-    check_file(&stored_zip(names.into_iter().zip(parts(data))), "a.ods");
+    check_file(&stored_zip(names.into_iter().zip(split_input(data))), "a.ods");
 }
 
 /// A zip or gzip file, or else names and contents in turn, which are packed with valid checksums.
@@ -213,14 +217,14 @@ pub fn table_archive(data: &[u8]) {
     if data.starts_with(b"PK") || data.starts_with(b"\x1f\x8b") {
         return check_file(data, "a.zip");
     }
-    let mut parts = parts(data);
+    let mut parts = split_input(data);
     check_file(&stored_zip(core::iter::from_fn(|| parts.next().zip(parts.next()))), "a.zip");
 }
 
 /// An encoded table, or a file and changes to its encoding. Each change is a distance of two
 /// bytes from the end and a new value, so the corpus survives changes to the format.
 pub fn table_packed(data: &[u8]) {
-    let mut parts = parts(data);
+    let mut parts = split_input(data);
     let file = parts.next().unwrap_or_default();
     let changes = parts.next().unwrap_or_default();
     let tables = read(file, Hint::default()).unwrap_or_default();
@@ -255,7 +259,7 @@ fn query_stored(file: &TableFile) {
 /// A Table Schema, a CSVW file or a signed schema, and the file that is read by it.
 pub fn table_schema(data: &[u8]) {
     const FILE: &[u8] = b"Kod;Dag;Antal\n0164;3/4/2024;1,250\n0020;5/6/2024;-999\n";
-    let mut parts = parts(data);
+    let mut parts = split_input(data);
     let schema = parts.next().unwrap_or_default();
     let file = parts.next().unwrap_or(FILE);
     let imported = exchange::import(schema).map(|imported| imported.tables).ok();
@@ -267,7 +271,7 @@ pub fn table_schema(data: &[u8]) {
 
 /// A specification as a schema file or in its signed form, a data file, and files of aliases.
 pub fn table_specification(data: &[u8]) {
-    let mut parts = parts(data);
+    let mut parts = split_input(data);
     let schema = parts.next().unwrap_or_default();
     let file = parts.next().unwrap_or_default();
     let aliases: Vec<&[u8]> = parts.collect();
@@ -341,7 +345,7 @@ pub fn table_notation(data: &[u8]) {
 /// Lines of `name=value` with the parameters of a request, and a file. The result has as many rows
 /// as it announces, and no name or value gets out of its quotes in the request's SQL.
 pub fn table_request(data: &[u8]) {
-    let mut parts = parts(data);
+    let mut parts = split_input(data);
     let Ok(parameters) = str::from_utf8(parts.next().unwrap_or_default()) else { return };
     for table in read(parts.next().unwrap_or(LEDGER), Hint::default()).unwrap_or_default() {
         let file = TableFile::of(&table);
@@ -374,7 +378,7 @@ fn assert_quoted(statement: &str) {
 /// Editions of a file. Their contract can be stored, and then gives the same results.
 pub fn table_contract(data: &[u8]) {
     let mut contract = Contract::default();
-    for (day, bytes) in (20_000..).zip(parts(data).take(6)) {
+    for (day, bytes) in (20_000..).zip(split_input(data).take(6)) {
         let tables = read(bytes, Hint::default()).unwrap_or_default();
         let files: Vec<_> = tables.iter().map(TableFile::of).collect();
         let edition = Profile::measure(&files, &findings(&tables), bytes, day)
@@ -392,7 +396,7 @@ pub fn table_contract(data: &[u8]) {
 
 /// Redaction rules as JSON, the name of the new file, and the original.
 pub fn table_redaction(data: &[u8]) {
-    let mut parts = parts(data);
+    let mut parts = split_input(data);
     let rules = serde_json::from_slice::<Vec<Rule>>(parts.next().unwrap_or_default());
     let name = String::from_utf8_lossy(parts.next().unwrap_or(b"a.csv")).into_owned();
     let original = parts.next().unwrap_or(LEDGER);
@@ -443,15 +447,15 @@ fn check_file(bytes: &[u8], name: &str) {
     check_tables(bytes, name, &tables);
     let Ok(tables) = tables else { return };
     let schemas: Vec<TableSchema> = tables.iter().map(Table::schema).collect();
-    let again = read_with(bytes, hint, &schemas).expect("a file can be read by its own schemas");
-    assert_eq!(again.len(), tables.len(), "the schemas give other tables");
-    for (table, again) in tables.iter().zip(&again) {
+    let reread = read_with(bytes, hint, &schemas).expect("a file can be read by its own schemas");
+    assert_eq!(reread.len(), tables.len(), "the schemas give other tables");
+    for (table, reread) in tables.iter().zip(&reread) {
         let size = |table: &Table| (table.rows(), table.columns().len());
-        assert_eq!(size(table), size(again), "the schema gives another size");
-        for (column, again) in table.columns().iter().zip(again.columns()) {
-            let mut rows = 0..column.codes.len().max(again.codes.len());
-            assert_eq!(column.key(), again.key(), "the schema gives another column");
-            assert!(rows.all(|row| column.value(row) == again.value(row)), "the cells differ");
+        assert_eq!(size(table), size(reread), "the schema gives another size");
+        for (column, reread) in table.columns().iter().zip(reread.columns()) {
+            let mut rows = 0..column.codes.len().max(reread.codes.len());
+            assert_eq!(column.key(), reread.key(), "the schema gives another column");
+            assert!(rows.all(|row| column.value(row) == reread.value(row)), "the cells differ");
         }
     }
 }
@@ -473,7 +477,7 @@ fn check_table(table: &Table) {
     write_csv(&page, Csv::Comma, &mut std::io::sink()).expect("a sink accepts everything");
 }
 
-fn parts(data: &[u8]) -> impl Iterator<Item = &[u8]> {
+fn split_input(data: &[u8]) -> impl Iterator<Item = &[u8]> {
     const SEPARATOR: &[u8] = b"\n--\n";
     let mut rest = Some(data);
     core::iter::from_fn(move || {
@@ -486,23 +490,31 @@ fn parts(data: &[u8]) -> impl Iterator<Item = &[u8]> {
 
 /// Packs names and contents without compression.
 fn stored_zip<'a>(members: impl IntoIterator<Item = (&'a [u8], &'a [u8])>) -> Vec<u8> {
-    let short = |number: usize| u16::try_from(number).unwrap_or(u16::MAX).to_le_bytes();
-    let long = |number: usize| u32::try_from(number).unwrap_or(u32::MAX).to_le_bytes();
+    let le_u16 = |number: usize| u16::try_from(number).unwrap_or(u16::MAX).to_le_bytes();
+    let le_u32 = |number: usize| u32::try_from(number).unwrap_or(u32::MAX).to_le_bytes();
     let mut bytes = Vec::new();
     let mut directory = Vec::new();
     let mut count = 0;
     for (name, content) in members {
         let mut checksum = Crc::new();
         checksum.update(content);
-        let sizes = [checksum.sum().to_le_bytes(), long(content.len()), long(content.len())];
-        let fields = [&[0; 10][..], sizes.as_flattened(), &short(name.len()), &[0; 2]].concat();
-        let offset = long(bytes.len());
-        bytes.extend([b"PK\x03\x04", &*fields, name, content].concat());
-        directory.extend([b"PK\x01\x02\0\0", &*fields, &[0; 10], &offset, name].concat());
+        let sizes = [checksum.sum().to_le_bytes(), le_u32(content.len()), le_u32(content.len())];
+        let shared_header =
+            [&[0; 10][..], sizes.as_flattened(), &le_u16(name.len()), &[0; 2]].concat();
+        let offset = le_u32(bytes.len());
+        bytes.extend([b"PK\x03\x04", &*shared_header, name, content].concat());
+        directory.extend([b"PK\x01\x02\0\0", &*shared_header, &[0; 10], &offset, name].concat());
         count += 1;
     }
-    let count = short(count);
-    let place = [long(directory.len()), long(bytes.len())];
-    let end = [b"PK\x05\x06\0\0\0\0", &count[..], &count, place.as_flattened(), &[0; 2]].concat();
-    [bytes, directory, end].concat()
+    let count = le_u16(count);
+    let directory_size_and_offset = [le_u32(directory.len()), le_u32(bytes.len())];
+    let end_record = [
+        b"PK\x05\x06\0\0\0\0",
+        &count[..],
+        &count,
+        directory_size_and_offset.as_flattened(),
+        &[0; 2],
+    ]
+    .concat();
+    [bytes, directory, end_record].concat()
 }

@@ -99,12 +99,8 @@ impl core::fmt::Debug for PrivacyCheck<'_> {
 impl<'a> PrivacyCheck<'a> {
     /// Starts the check. `schemas` are those that the file will be read by, if they are known.
     pub fn start(input: &'a Input<'a>, name: &'a str, schemas: Option<&[TableSchema]>) -> Self {
-        let check = Self {
-            input,
-            name,
-            has_schemas: schemas.is_none_or(|schemas| !schemas.is_empty()),
-            inferred: None,
-        };
+        let may_have_schemas = schemas.is_none_or(|schemas| !schemas.is_empty());
+        let check = Self { input, name, has_schemas: may_have_schemas, inferred: None };
         let needs_inference =
             schemas.unwrap_or_default().iter().any(probably_differs_from_inference);
         Self { inferred: needs_inference.then(|| check.infer()), ..check }
@@ -119,22 +115,22 @@ impl<'a> PrivacyCheck<'a> {
 
     /// Checks the tables, and the rest of the file.
     pub fn finish(mut self, tables: &Result<Vec<Table>, Unreadable>) -> PrivacyReport {
-        let given = tables.as_deref().unwrap_or_default();
-        let (mut in_tables, cells) = findings::in_tables(given);
-        let mut log = walk::search(self.input, self.name, given, &cells);
+        let read_tables = tables.as_deref().unwrap_or_default();
+        let (mut table_findings, cell_numbers) = findings::in_tables(read_tables);
+        let mut log = walk::search(self.input, self.name, read_tables, &cell_numbers);
 
-        let may_differ = |table: &Table| {
+        let may_differ_from_inference = |table: &Table| {
             let is_stated = table.status == Status::Confirmed || has_unusual_layout(&table.dialect);
             is_stated && !single_pass::is_as_inferred(table)
         };
-        if self.has_schemas && given.iter().any(may_differ) {
+        if self.has_schemas && read_tables.iter().any(may_differ_from_inference) {
             let inferred = self.inferred.take().unwrap_or_else(|| self.infer());
-            add_missed(inferred, &cells, &mut in_tables, &mut log);
+            add_findings_missed_by_schema(inferred, &cell_numbers, &mut table_findings, &mut log);
         }
         if let Err(Unreadable(refusal)) = tables {
             log.add_refusal(refusal);
         }
-        log.into_report(in_tables)
+        log.into_report(table_findings)
     }
 }
 
@@ -166,7 +162,7 @@ fn has_unusual_layout(dialect: &Dialect) -> bool {
 
 /// Reports the hidden content and the numbers that only the inferred tables reveal. A column's
 /// name can be the only evidence that its values are identity numbers.
-fn add_missed(
+fn add_findings_missed_by_schema(
     inferred: InferredFindings,
     cells: &CellNumbers,
     findings: &mut Vec<Finding>,

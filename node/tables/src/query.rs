@@ -318,8 +318,8 @@ pub(crate) fn too_many(most: usize, swedish: &str, english: &str) -> Unanswerabl
     )))
 }
 
-/// Sorts rows by a column, at least up to the position `end`.
-fn sort(rows: &mut Vec<u32>, cells: Cells<'_>, is_descending: bool, end: usize) {
+/// Sorts rows by a column, at least up to the position `rows_needed`.
+fn sort(rows: &mut Vec<u32>, cells: Cells<'_>, is_descending: bool, rows_needed: usize) {
     let column = cells.column;
     let ranking = cells.ranking(&Bits::of(cells.rows(), rows));
     let sort_key = |row: u32| {
@@ -327,11 +327,11 @@ fn sort(rows: &mut Vec<u32>, cells: Cells<'_>, is_descending: bool, end: usize) 
         if is_descending && place < column.ranked { column.ranked - 1 - place } else { place }
     };
 
-    let mut keyed: Vec<(u32, u32)> = rows.iter().map(|row| (sort_key(*row), *row)).collect();
-    if end > 0 && end < keyed.len() {
-        keyed.select_nth_unstable(end);
-        keyed.truncate(end);
+    let mut keyed_rows: Vec<(u32, u32)> = rows.iter().map(|row| (sort_key(*row), *row)).collect();
+    if rows_needed > 0 && rows_needed < keyed_rows.len() {
+        keyed_rows.select_nth_unstable(rows_needed);
+        keyed_rows.truncate(rows_needed);
     }
-    keyed.sort_unstable();
-    *rows = keyed.into_iter().map(|(_, row)| row).collect();
+    keyed_rows.sort_unstable();
+    *rows = keyed_rows.into_iter().map(|(_, row)| row).collect();
 }

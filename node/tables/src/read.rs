@@ -69,12 +69,12 @@ pub fn read_with(
     hint: Hint<'_>,
     schemas: &[TableSchema],
 ) -> Result<Vec<Table>, Unreadable> {
-    read_input(&bytes.into(), hint, schemas).map(finished)
+    read_input(&bytes.into(), hint, schemas).map(finish_tables)
 }
 
 /// Prepares tables for a caller that keeps them in memory. Every column is sorted, as
 /// [`Column::different`] promises, and the file's text is dropped.
-fn finished(mut tables: Vec<Table>) -> Vec<Table> {
+fn finish_tables(mut tables: Vec<Table>) -> Vec<Table> {
     for table in &mut tables {
         table.columns.iter_mut().for_each(Column::sort);
         table.leftovers.give_up();
@@ -93,7 +93,7 @@ pub fn read_input(
         return Err(too_large().into());
     }
 
-    let read_by = |schemas: &[TableSchema]| {
+    let read_with_schemas = |schemas: &[TableSchema]| {
         let dialects = Dialects::new(schemas);
         if input.is_streamed() && parquet::is_parquet(&input.ends()) {
             return Ok(vec![parquet::read(input, false)?]);
@@ -107,10 +107,10 @@ pub fn read_input(
         Ok::<_, Refusal>(tables)
     };
 
-    let tables = read_by(schemas)?;
+    let tables = read_with_schemas(schemas)?;
     if let Some(renamed) = &apply_schema::renamed(&tables, schemas) {
         drop(tables);
-        return Ok(apply_schema::all(read_by(renamed)?, renamed));
+        return Ok(apply_schema::all(read_with_schemas(renamed)?, renamed));
     }
     Ok(apply_schema::all(tables, schemas))
 }
@@ -124,7 +124,7 @@ pub fn read_cells(bytes: &[u8]) -> Result<Vec<Table>, Unreadable> {
 
     let budget = UnpackBudget::of(bytes.len());
     let tables = file(bytes, Hint::default(), false, &budget, &Dialects::without_layout())?;
-    Ok(finished(tables))
+    Ok(finish_tables(tables))
 }
 
 /// Detects the encoding of a text file and decodes it. Returns `None` if it is not text.
@@ -137,13 +137,16 @@ fn file(
     bytes: &[u8],
     hint: Hint<'_>,
     was_packed: bool,
-    room: &UnpackBudget,
+    budget: &UnpackBudget,
     dialects: &Dialects,
 ) -> Result<Vec<Table>, Refusal> {
+    let is_zip = bytes.starts_with(b"PK\x03\x04") || bytes.starts_with(b"PK\x05\x06");
+    let is_gzip = bytes.starts_with(b"\x1f\x8b");
+
     if bytes.iter().all(u8::is_ascii_whitespace) {
         Err(Refusal::new(say("Filen är tom.", "the file is empty")))
-    } else if bytes.starts_with(b"PK\x03\x04") || bytes.starts_with(b"PK\x05\x06") {
-        archive::read(bytes, was_packed, room, dialects)
+    } else if is_zip {
+        archive::read(bytes, was_packed, budget, dialects)
     } else if bytes.starts_with(b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1") {
         // The signature is that of a compound file, the container of Office before 2007.
         workbook::xls::read(bytes, dialects)
@@ -153,10 +156,10 @@ fn file(
         geopackage::read(bytes)
     } else if bytes.starts_with(shape::SIGNATURE) {
         Err(unpacked_shapefile())
-    } else if bytes.starts_with(b"\x1f\x8b") && !was_packed {
-        file(&room.unpack(bytes)?, hint, true, room, dialects)
+    } else if is_gzip && !was_packed {
+        file(&budget.unpack(bytes)?, hint, true, budget, dialects)
     } else {
-        plain(bytes, hint, dialects)
+        read_text_formats(bytes, hint, dialects)
     }
 }
 
@@ -209,8 +212,12 @@ fn unpacked_shapefile() -> Refusal {
 }
 
 /// Reads a text file.
-fn plain(bytes: &[u8], hint: Hint<'_>, dialects: &Dialects) -> Result<Vec<Table>, Refusal> {
-    if let Some(message) = known_form(bytes) {
+fn read_text_formats(
+    bytes: &[u8],
+    hint: Hint<'_>,
+    dialects: &Dialects,
+) -> Result<Vec<Table>, Refusal> {
+    if let Some(message) = unsupported_format_message(bytes) {
         return Err(Refusal::with_hint(message, as_other()));
     }
 
@@ -225,14 +232,15 @@ fn plain(bytes: &[u8], hint: Hint<'_>, dialects: &Dialects) -> Result<Vec<Table>
     let mut tables = parse_text(&decoded.text, hint, dialects)?;
 
     // The schema of a list or a sheet can be found only after the file has been parsed.
-    let stated = tables.iter().find_map(|table| dialects.of(&table.source).encoding);
+    let stated_encoding = tables.iter().find_map(|table| dialects.of(&table.source).encoding);
     if encoding.is_none()
-        && let Some(again) = stated.and_then(|stated| text::decode_as(bytes, Some(&stated)))
+        && let Some(redecoded) =
+            stated_encoding.and_then(|label| text::decode_as(bytes, Some(&label)))
     {
-        if again.text != decoded.text {
-            tables = parse_text(&again.text, hint, dialects)?;
+        if redecoded.text != decoded.text {
+            tables = parse_text(&redecoded.text, hint, dialects)?;
         }
-        decoded = again;
+        decoded = redecoded;
     }
 
     for table in &mut tables {
@@ -243,29 +251,29 @@ fn plain(bytes: &[u8], hint: Hint<'_>, dialects: &Dialects) -> Result<Vec<Table>
 
 /// Returns whether the beginning of a file without NUL bytes leaves no other format than delimited text.
 pub(crate) fn is_delimited(bytes: &[u8], text: &str) -> bool {
-    let begin = text.trim_start();
-    known_form(bytes).is_none()
+    let trimmed = text.trim_start();
+    unsupported_format_message(bytes).is_none()
         && bytes.iter().take(8).all(|byte| *byte >= b'\t')
-        && !begin.is_empty()
-        && !begin.starts_with(['{', '[', '<', '`'])
-        && !px::is_px(begin)
-        && !json::is_json(begin)
+        && !trimmed.is_empty()
+        && !trimmed.starts_with(['{', '[', '<', '`'])
+        && !px::is_px(trimmed)
+        && !json::is_json(trimmed)
 }
 
 fn parse_text(text: &str, hint: Hint<'_>, dialects: &Dialects) -> Result<Vec<Table>, Refusal> {
     // DOS ends text files with this character.
     let file = text.trim_end_matches('\u{1a}');
-    let begin = file.trim_start();
-    if px::is_px(begin) {
-        Ok(vec![px::read(begin)?])
-    } else if json::is_json(begin) {
+    let trimmed = file.trim_start();
+    if px::is_px(trimmed) {
+        Ok(vec![px::read(trimmed)?])
+    } else if json::is_json(trimmed) {
         match json::read(file, dialects) {
             // The first cell may begin with a bracket.
             Err(_) if is_named_csv(hint) => Ok(vec![separated::read(file, dialects.of(""))?]),
             read => read,
         }
-    } else if is_markup(begin) {
-        marked_up(begin, dialects)
+    } else if is_markup(trimmed) {
+        read_markup(trimmed, dialects)
     } else {
         let text = without_code_fence(file);
         let mut table = separated::read(text, dialects.of(""))?;
@@ -292,14 +300,15 @@ fn is_named_csv(hint: Hint<'_>) -> bool {
 }
 
 /// Recognises the formats that people often upload instead of a table.
-fn known_form(bytes: &[u8]) -> Option<Sentence> {
-    let begins = |forms: &[&[u8]]| forms.iter().any(|form| bytes.starts_with(form));
-    if begins(&[b"%PDF"]) {
+fn unsupported_format_message(bytes: &[u8]) -> Option<Sentence> {
+    let starts_with_any =
+        |signatures: &[&[u8]]| signatures.iter().any(|signature| bytes.starts_with(signature));
+    if starts_with_any(&[b"%PDF"]) {
         Some(say(
             "Filen är en PDF: tabeller i den kan inte läsas av program.",
             "the file is a PDF, and tables in a PDF are not machine-readable",
         ))
-    } else if begins(&[
+    } else if starts_with_any(&[
         b"7z\xbc\xaf",
         b"Rar!",
         b"BZh",
@@ -313,11 +322,11 @@ fn known_form(bytes: &[u8]) -> Option<Sentence> {
             "Filen är packad på ett sätt som inte läses här.",
             "the file uses an unsupported compression format",
         ))
-    } else if begins(&[b"\x89PNG", b"\xff\xd8\xff", b"GIF8", b"II*\0", b"MM\0*"]) {
+    } else if starts_with_any(&[b"\x89PNG", b"\xff\xd8\xff", b"GIF8", b"II*\0", b"MM\0*"]) {
         Some(say("Filen är en bild.", "the file is an image"))
-    } else if begins(&[b"{\\rtf", b"MIME-Version:", b"BEGIN:VC"]) {
+    } else if starts_with_any(&[b"{\\rtf", b"MIME-Version:", b"BEGIN:VC"]) {
         Some(say("Filen är ett dokument, inte en tabell.", "the file is a document, not a table"))
-    } else if begins(&[b"@prefix", b"PREFIX "]) {
+    } else if starts_with_any(&[b"@prefix", b"PREFIX "]) {
         Some(say(
             "Filen är länkade data (RDF), som inte kan visas som tabell.",
             "the file is linked data (RDF), which cannot be shown as a table",
@@ -335,14 +344,14 @@ pub(crate) fn is_markup(text: &str) -> bool {
 
 /// Reads the XML and HTML files that are exported as workbooks. Other markup is refused with a
 /// message that names its format.
-fn marked_up(text: &str, dialects: &Dialects) -> Result<Vec<Table>, Refusal> {
-    let begin = beginning(text, 1_000).to_ascii_lowercase();
-    if begin.contains("urn:schemas-microsoft-com:office:spreadsheet") {
+fn read_markup(text: &str, dialects: &Dialects) -> Result<Vec<Table>, Refusal> {
+    let lowercase_start = beginning(text, 1_000).to_ascii_lowercase();
+    if lowercase_start.contains("urn:schemas-microsoft-com:office:spreadsheet") {
         return workbook::xml::read(text, dialects);
     }
 
-    let tags = ["<html", "<!doctype html", "<table", "<body", "<div", "<meta", "<style"];
-    if !tags.iter().any(|tag| begin.contains(tag)) {
+    let html_tags = ["<html", "<!doctype html", "<table", "<body", "<div", "<meta", "<style"];
+    if !html_tags.iter().any(|tag| lowercase_start.contains(tag)) {
         let message = say(
             "Filen är XML, som inte kan visas som tabell.",
             "the file is XML, which cannot be shown as a table",

@@ -177,8 +177,8 @@ impl<'t> Marks<'t> {
 
     /// Returns the number of positions from the first label to the last.
     pub(crate) fn span(&self) -> usize {
-        let ends = self.places.first().zip(self.places.last());
-        ends.map_or(0, |(first, last)| last.saturating_sub(*first) as usize + 1)
+        let (Some(first), Some(last)) = (self.places.first(), self.places.last()) else { return 0 };
+        last.saturating_sub(*first) as usize + 1
     }
 
     /// Returns whether the lines have rows at only some of the positions. A count has a value at
@@ -211,9 +211,9 @@ impl<'t> Marks<'t> {
         if let Some(direction) = ranking {
             self.is_ascending = direction == Direction::Ascending;
             let sign = if self.is_ascending { 1.0 } else { -1.0 };
-            let place = |bar: &Mark| bar.value.map_or(f64::INFINITY, |value| sign * value);
+            let signed_value = |bar: &Mark| bar.value.map_or(f64::INFINITY, |value| sign * value);
             keep_first(&mut bars, bars_max, |one, other| {
-                place(one).total_cmp(&place(other)).then_with(|| by_label(one, other))
+                signed_value(one).total_cmp(&signed_value(other)).then_with(|| by_label(one, other))
             });
         } else if self.plan.is_time {
             if has_sorted_periods(along) {
@@ -230,14 +230,14 @@ impl<'t> Marks<'t> {
             if bars.len() > bars_max {
                 bars.retain(|bar| bar.value.is_some());
                 // A large deficit matters as much as a large surplus.
-                let length = |bar: &Mark| bar.value.map_or(0.0, f64::abs);
+                let magnitude = |bar: &Mark| bar.value.map_or(0.0, f64::abs);
                 keep_first(&mut bars, bars_max, |one, other| {
-                    length(other).total_cmp(&length(one)).then_with(|| by_label(one, other))
+                    magnitude(other).total_cmp(&magnitude(one)).then_with(|| by_label(one, other))
                 });
             }
-            let size = |bar: &Mark| bar.value.unwrap_or(f64::NEG_INFINITY);
+            let bar_value = |bar: &Mark| bar.value.unwrap_or(f64::NEG_INFINITY);
             keep_first(&mut bars, bars_max, |one, other| {
-                size(other).total_cmp(&size(one)).then_with(|| by_label(one, other))
+                bar_value(other).total_cmp(&bar_value(one)).then_with(|| by_label(one, other))
             });
         }
         self.places = bars.into_iter().map(|bar| bar.point[0]).collect();
@@ -308,22 +308,23 @@ impl Lines {
         let counts = Counts::new(by, &plan.rows);
         let sums = measure.sums(by, &plan.rows)?;
         let adds_up = matches!(how, How::Sum | How::Count);
-        let size = |code: u32| {
+        let weight = |code: u32| {
             let rows = u32::try_from(counts.of(code)).unwrap_or(u32::MAX);
             let sum = sums.get(code as usize).map_or(0.0, |sum| sum.abs());
             if adds_up { sum } else { sum / f64::from(rows) }
         };
 
-        let found = counts.used;
+        let line_count = counts.used;
         // A single high value does not make a line worth showing.
-        let is_short =
-            |code: u32| found > CHART_LINES_MAX && !adds_up && counts.of(code) * 2 < counts.most;
+        let is_short = |code: u32| {
+            line_count > CHART_LINES_MAX && !adds_up && counts.of(code) * 2 < counts.most
+        };
         // A line of very many others would flatten the named ones.
         let has_others =
-            (CHART_LINES_MAX + 1..=3 * CHART_LINES_MAX).contains(&found) && plan.joins_others;
+            (CHART_LINES_MAX + 1..=3 * CHART_LINES_MAX).contains(&line_count) && plan.joins_others;
 
         let mut candidates: Vec<_> =
-            counts.codes().map(|code| (is_short(code), size(code), code)).collect();
+            counts.codes().map(|code| (is_short(code), weight(code), code)).collect();
         let named_max = CHART_LINES_MAX - usize::from(has_others);
         let name_order = by.ranking(&plan.rows);
         keep_first(
@@ -334,15 +335,15 @@ impl Lines {
                 a_short.cmp(b_short).then(b_size.total_cmp(a_size)).then_with(by_name)
             },
         );
-        let order: Vec<u32> = candidates.into_iter().map(|(.., code)| code).collect();
+        let named_codes: Vec<u32> = candidates.into_iter().map(|(.., code)| code).collect();
 
-        let others = if has_others { u32::try_from(order.len()).ok() } else { None };
-        let mut of = vec![others.unwrap_or(HIDDEN); by.len() as usize];
-        for (code, line) in order.iter().zip(0..) {
-            *of.get_mut(*code as usize)? = line;
+        let others_line = if has_others { u32::try_from(named_codes.len()).ok() } else { None };
+        let mut line_of_code = vec![others_line.unwrap_or(HIDDEN); by.len() as usize];
+        for (code, line) in named_codes.iter().zip(0..) {
+            *line_of_code.get_mut(*code as usize)? = line;
         }
-        let names = order.into_iter().map(Some).chain(has_others.then_some(None));
-        Some(Self { of, names: names.collect(), found })
+        let names = named_codes.into_iter().map(Some).chain(has_others.then_some(None));
+        Some(Self { of: line_of_code, names: names.collect(), found: line_count })
     }
 
     /// Returns the key that groups rows by their lines, and removes the rows of hidden lines.

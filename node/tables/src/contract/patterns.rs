@@ -73,7 +73,9 @@ impl Suspicions {
         const PHONE_DIGITS_MIN: usize = 8;
         let count_digits = || cell.iter().filter(|byte| byte.is_ascii_digit()).count();
 
-        (self.phone_inside_cell || cell.first().copied().is_some_and(may_begin_phone))
+        let has_phone_start =
+            self.phone_inside_cell || cell.first().copied().is_some_and(may_begin_phone);
+        has_phone_start
             && digit_bits(cell).map_or_else(count_digits, |bits| bits.count_ones() as usize)
                 >= PHONE_DIGITS_MIN
     }

@@ -111,7 +111,8 @@ impl Profile {
         ending: &[u8],
         day: i64,
     ) -> Result<Self, QueryError> {
-        let mut profile = Self { tables: Vec::new(), privacy_findings: identify(tables, findings) };
+        let mut profile =
+            Self { tables: Vec::new(), privacy_findings: hash_privacy_findings(tables, findings) };
         let mut columns_left = PROFILED_COLUMNS_MAX;
         // A single line of text is read as a header.
         for file in tables.iter().filter(|file| file.rows() > 0 || file.fields().len() > 1) {
@@ -135,36 +136,38 @@ impl TableProfile {
         let schema = file.schema();
         let scan = file.scan();
         let mut table = Self {
-            source: safe_name(&schema.source),
+            source: masked_excerpt(&schema.source),
             status: schema.status,
             has_optional_columns: schema.dialect.header_rows.is_none()
                 && schema.status != Status::Declared,
-            wording: wording(file.outline()),
+            wording: hash_wording(file.outline()),
             warnings: schema.warnings.clone(),
             rows: file.rows(),
             ..Self::default()
         };
 
-        let mut values_left = PROFILED_VALUES_MAX;
-        let mut hashes = Vec::new();
+        let mut value_budget = PROFILED_VALUES_MAX;
+        let mut hashes_by_column = Vec::new();
         for (cells, stated) in scan.columns().zip(&schema.columns) {
             let mut column = ColumnProfile::new(&cells, stated, cells.index < sampled_columns);
-            let left = values_left.checked_sub(cells.len() as usize);
-            values_left = left.unwrap_or(values_left);
-            let values = column.read_values(&cells, left.is_some());
+            let budget_after_column = value_budget.checked_sub(cells.len() as usize);
+            value_budget = budget_after_column.unwrap_or(value_budget);
+            let keeps_hashes = budget_after_column.is_some();
+            let values = column.read_values(&cells, keeps_hashes);
             table.digest = table.digest.wrapping_add(values.sum);
-            hashes.push(values);
+            hashes_by_column.push(values);
             table.columns.push(column);
         }
 
-        let sample = table.read_rows(&scan, &hashes);
+        let sample = table.read_rows(&scan, &hashes_by_column);
         let mut dates = Vec::new();
         for (cells, column) in scan.columns().zip(&mut table.columns).take(sampled_columns) {
             let mut codes = cells.codes_at(&sample);
             codes.retain(|code| *code < cells.column.ranked);
             codes.sort_unstable();
             column.measure_size(&cells, &codes);
-            if column.filled * 2 > table.rows {
+            let is_mostly_filled = column.filled * 2 > table.rows;
+            if is_mostly_filled {
                 dates.extend(periods::measure(&cells, &column.name, &codes));
             }
         }
@@ -193,12 +196,12 @@ impl TableProfile {
     fn read_rows(&mut self, scan: &Scan<'_>, values: &[ValueHashes]) -> Vec<u32> {
         // The smallest hashes, each with its first row and its number of rows.
         let mut sample: BTreeMap<u64, (usize, usize)> = BTreeMap::new();
-        let mut bound = u64::MAX;
+        let mut sampled_hash_limit = u64::MAX;
         let mut codes = Vec::new();
 
         for start in (0..self.rows).step_by(BLOCK) {
             let block = start..self.rows.min(start + BLOCK);
-            let mut sums = vec![0_u64; block.len()];
+            let mut row_sums = vec![0_u64; block.len()];
             for ((cells, column), values) in scan.columns().zip(&mut self.columns).zip(values) {
                 // The rows after these are empty.
                 let (stored_rows, _) = cells.sizes();
@@ -207,28 +210,30 @@ impl TableProfile {
                 }
                 cells.codes(block.clone(), &mut codes);
                 column.filled += codes.iter().filter(|code| **code < cells.column.ranked).count();
-                let present = cells.column.odd_codes().end;
-                for (sum, code) in sums.iter_mut().zip(&codes).filter(|(_, code)| **code < present)
+                let first_missing_code = cells.column.odd_codes().end;
+                for (sum, code) in
+                    row_sums.iter_mut().zip(&codes).filter(|(_, code)| **code < first_missing_code)
                 {
                     *sum = sum.wrapping_add(values.of(*code));
                 }
             }
 
-            for (row, sum) in block.zip(sums) {
+            for (row, sum) in block.zip(row_sums) {
                 let row_hash = hash(0, sum.to_le_bytes());
                 self.digest = self.digest.wrapping_add(row_hash);
-                if row_hash < bound {
+                if row_hash < sampled_hash_limit {
                     let (_, count) = sample.entry(row_hash).or_insert((row, 0));
                     *count += 1;
                     if sample.len() > SAMPLED_ROWS {
-                        bound = sample.pop_last().map_or(bound, |(largest, _)| largest);
+                        sampled_hash_limit =
+                            sample.pop_last().map_or(sampled_hash_limit, |(largest, _)| largest);
                     }
                 }
             }
         }
 
-        let sampled: usize = sample.values().map(|(_, count)| count).sum();
-        self.repeats = share(sampled - sample.len(), sampled);
+        let sampled_rows: usize = sample.values().map(|(_, count)| count).sum();
+        self.repeats = share(sampled_rows - sample.len(), sampled_rows);
         for row_hash in sample.keys() {
             self.sketch.insert(*row_hash);
         }
@@ -257,9 +262,9 @@ impl ValueHashes {
 impl ColumnProfile {
     fn new(cells: &Cells<'_>, stated: &ColumnSchema, is_sampled: bool) -> Self {
         Self {
-            name: safe_name(stated.header.as_ref().unwrap_or(&stated.name)),
+            name: masked_excerpt(stated.header.as_ref().unwrap_or(&stated.name)),
             kind: (cells.column.ranked > 0).then_some(cells.column.kind),
-            unit: safe_name(stated.file_unit.as_deref().unwrap_or_default()),
+            unit: masked_excerpt(stated.file_unit.as_deref().unwrap_or_default()),
             is_sampled,
             ..Self::default()
         }
@@ -272,18 +277,18 @@ impl ColumnProfile {
         let is_text = matches!(cells.column.kind, Kind::Text | Kind::Code);
         let mut nested = NestedFields::default();
 
-        let present = cells.column.odd_codes().end;
-        hashes.by_code.reserve_exact(if keeps_hashes { present as usize } else { 0 });
+        let first_missing_code = cells.column.odd_codes().end;
+        hashes.by_code.reserve_exact(if keeps_hashes { first_missing_code as usize } else { 0 });
 
-        cells.each_run(0..present, |first_code, run| {
+        cells.each_run(0..first_missing_code, |first_code, run| {
             for text in run.iter() {
-                let value = hash(0, text);
-                hashes.sum = hashes.sum.wrapping_add(value);
+                let value_hash = hash(0, text);
+                hashes.sum = hashes.sum.wrapping_add(value_hash);
                 if keeps_hashes {
-                    hashes.by_code.push(shorten(value));
+                    hashes.by_code.push(shorten(value_hash));
                 }
                 if self.is_sampled {
-                    self.values.insert(value);
+                    self.values.insert(value_hash);
                 }
             }
 
@@ -302,7 +307,7 @@ impl ColumnProfile {
             }
         });
 
-        self.nested = nested.paths().iter().map(|path| safe_name(path)).collect();
+        self.nested = nested.paths().iter().map(|path| masked_excerpt(path)).collect();
         hashes
     }
 
@@ -338,10 +343,10 @@ impl ColumnProfile {
             && cells.role() == Role::Measure
             && column.ranked >= 5 * HIGH_RANK
         {
-            let number =
+            let nth_largest =
                 |rank: u32| column.parse(&cells.text(column.ranked - rank), column.writing);
-            self.highs = number(HIGH_RANK)
-                .zip(number(1))
+            self.highs = nth_largest(HIGH_RANK)
+                .zip(nth_largest(1))
                 .filter(|(high, largest)| *high > 0.0 && largest.is_finite());
         }
     }
@@ -367,19 +372,20 @@ pub fn ends_with_total(file: &TableFile) -> bool {
 }
 
 /// Returns a name that may be stored. In a file without a header, it is a cell.
-fn safe_name(name: &str) -> String {
+fn masked_excerpt(name: &str) -> String {
     if privacy::has_identity_number(name) {
         return excerpt(&mask_identity_numbers(name));
     }
     excerpt(name)
 }
 
-fn wording(outline: &Table) -> u64 {
+fn hash_wording(outline: &Table) -> u64 {
     // The title of a sheet is its name, which often changes.
     let title = if outline.source().is_empty() { outline.title() } else { None };
     let remarks = outline.remarks().map(|remark| remark.english.as_str());
-    let around = remarks.filter(|remark| remark.starts_with(ABOVE) || remark.starts_with(BELOW));
-    title.into_iter().chain(around).flat_map(patterns::lasting_words).fold(0, hash)
+    let lines_around_table =
+        remarks.filter(|remark| remark.starts_with(ABOVE) || remark.starts_with(BELOW));
+    title.into_iter().chain(lines_around_table).flat_map(patterns::lasting_words).fold(0, hash)
 }
 
 /// Returns `None` for compressed text.
@@ -395,7 +401,7 @@ pub(crate) fn ends_with_newline(ending: &[u8]) -> Option<bool> {
 
 /// Hashes each identity number in the columns that have findings, and each hidden part. Returns
 /// `None` if there is any other finding, or too many, or a column cannot be read.
-fn identify(tables: &[TableFile], findings: &[Finding]) -> Option<BTreeSet<u64>> {
+fn hash_privacy_findings(tables: &[TableFile], findings: &[Finding]) -> Option<BTreeSet<u64>> {
     let mut hashes = BTreeSet::new();
     for finding in findings {
         let file = tables.get(finding.table)?;

@@ -46,9 +46,9 @@ impl Table {
         }
 
         let expected = self.with_new_periods(&schema.columns);
-        let places = self.match_columns(&expected);
+        let column_indices = self.match_columns(&expected);
         let mut stated = vec![None; self.columns.len()];
-        for (column, place) in expected.iter().zip(&places) {
+        for (column, place) in expected.iter().zip(&column_indices) {
             if let Some(slot) = place.and_then(|place| stated.get_mut(place)) {
                 *slot = Some(column);
             }
@@ -57,17 +57,17 @@ impl Table {
         let conventions = stated.iter().map(|column| column.as_ref()?.meaning.convention);
         self.apply_conventions(conventions.collect());
 
-        let absent = expected.iter().zip(&places).filter(|(_, place)| place.is_none());
+        let absent = expected.iter().zip(&column_indices).filter(|(_, place)| place.is_none());
         self.warn_of_each(
             WarningCode::SchemaMisfit,
             absent.map(|(column, _)| absent_column(column)).collect(),
         );
 
-        let mut new = Vec::new();
+        let mut unexpected_columns = Vec::new();
         let mut mistyped = Vec::new();
         for (column, stated) in self.columns.iter_mut().zip(stated) {
             let Some(stated) = stated else {
-                new.push(new_column(&column.key));
+                unexpected_columns.push(new_column(&column.key));
                 let is_measure = column.kind == Kind::Number && column.meaning().role.is_none();
                 if is_confirmed && is_measure && !schema.columns.is_empty() {
                     column.heading.meaning.forbids_sums = Some(false);
@@ -81,7 +81,7 @@ impl Table {
             let mut meaning = stated.meaning;
             // Without a confirmation, the status of the table says the same.
             meaning.forbids_sums.take_if(|forbids| !*forbids && !is_confirmed);
-            mistyped.extend(misfits.map(|why| (column.key.clone(), why)));
+            mistyped.extend(misfits.map(|reason| (column.key.clone(), reason)));
 
             let convention = column.heading.meaning.convention.take();
             if is_confirmed || (!is_declared && column.heading.meaning == Meaning::default()) {
@@ -98,7 +98,7 @@ impl Table {
 
         // A schema without columns only gives the dialect or the chart.
         if !schema.columns.is_empty() {
-            self.warn_of_each(WarningCode::SchemaMisfit, new);
+            self.warn_of_each(WarningCode::SchemaMisfit, unexpected_columns);
         }
         self.warn_of_each(WarningCode::SchemaMisfit, mistyped);
         if is_confirmed || !schema.primary_key.is_empty() {
@@ -108,13 +108,13 @@ impl Table {
 
     /// Corrects the names and the cells of a table whose columns no schema describes.
     fn infer_columns(&mut self) {
-        let renamed = |it: &Column| {
+        let corrected_schema = |column: &Column| {
             Some(ColumnSchema {
-                name: it.heading.corrected_name.clone()?,
+                name: column.heading.corrected_name.clone()?,
                 ..ColumnSchema::default()
             })
         };
-        let names: Vec<_> = self.columns.iter().map(renamed).collect();
+        let names: Vec<_> = self.columns.iter().map(corrected_schema).collect();
         self.rename_columns(&names.iter().map(Option::as_ref).collect::<Vec<_>>());
         self.infer_conventions();
     }
@@ -146,22 +146,23 @@ impl Table {
         let mut columns: Vec<_> = self.columns.iter_mut().enumerate().zip(names).collect();
         columns.sort_by_key(|(_, name)| name.is_none());
 
-        let mut taken = BTreeSet::new();
-        let mut renamed = HashMap::new();
+        let mut used_keys = BTreeSet::new();
+        let mut new_key_by_old = HashMap::new();
         for ((index, column), name) in columns {
-            let key = unique_key(name.unwrap_or(&column.key), index, &mut taken);
+            let key = unique_key(name.unwrap_or(&column.key), index, &mut used_keys);
             if key != column.key {
                 column.heading.name.clone_from(&key);
-                renamed.insert(column.key.clone(), key.clone());
+                new_key_by_old.insert(column.key.clone(), key.clone());
                 column.header = Some(core::mem::replace(&mut column.key, key));
             }
         }
 
         // Warnings and the primary key refer to columns by key, so they follow the renaming.
-        let warned = self.warnings.iter_mut().filter_map(|warning| warning.column.as_mut());
-        for key in warned.chain(&mut self.primary_key) {
-            if let Some(new) = renamed.get(key) {
-                key.clone_from(new);
+        let keys_in_warnings =
+            self.warnings.iter_mut().filter_map(|warning| warning.column.as_mut());
+        for key in keys_in_warnings.chain(&mut self.primary_key) {
+            if let Some(new_key) = new_key_by_old.get(key) {
+                key.clone_from(new_key);
             }
         }
     }
@@ -171,10 +172,11 @@ impl Table {
         if self.primary_key.is_empty() {
             return;
         }
-        let mut unknown: BTreeSet<&str> = self.primary_key.iter().map(String::as_str).collect();
+        let mut unmatched_keys: BTreeSet<&str> =
+            self.primary_key.iter().map(String::as_str).collect();
         let columns: Vec<&Column> =
-            self.columns.iter().filter(|column| unknown.remove(column.key())).collect();
-        let warning = if let Some(key) = unknown.first() {
+            self.columns.iter().filter(|column| unmatched_keys.remove(column.key())).collect();
+        let warning = if let Some(key) = unmatched_keys.first() {
             let name = excerpt(key);
             let message = sentence!(
                 "Nyckeln har kolumnen ”{name}”, som inte finns i tabellen.",
@@ -192,13 +194,13 @@ impl Table {
 
 impl Column {
     fn schema(&self, status: Status) -> ColumnSchema {
-        let is_open = self.notation.doubt.is_some()
+        let is_type_undecided = self.notation.doubt.is_some()
             || (self.kind == Kind::Text
                 && self.different().take(self.ranked as usize).all(is_missing));
 
         // Confirming this schema unchanged must not forbid sums.
         let mut meaning = self.heading.meaning.clone();
-        if (is_open || self.kind == Kind::Number)
+        if (is_type_undecided || self.kind == Kind::Number)
             && meaning.summing == Summing::Never
             && meaning.stated_summing(status).is_none()
         {
@@ -210,7 +212,7 @@ impl Column {
             header: self.header.clone(),
             title: self.title.clone(),
             description: self.heading.description.clone(),
-            kind: (!is_open).then_some(self.kind),
+            kind: (!is_type_undecided).then_some(self.kind),
             unit: self.heading.unit.clone(),
             decimal_comma: self.notation.decimal_comma,
             month_first: self.notation.month_first,
@@ -242,15 +244,17 @@ impl Column {
 
         let stated =
             Stated { decimal_comma: schema.decimal_comma, month_first: schema.month_first };
+        let keeps_kind =
+            schema.kind.is_none_or(|kind| kind == self.kind && self.notation.doubt.is_none());
+        let keeps_decimal_mark =
+            stated.decimal_comma.is_none() || stated.decimal_comma == self.notation.decimal_comma;
+        let keeps_date_order =
+            stated.month_first.is_none() || stated.month_first == self.notation.month_first;
         let is_unchanged = self.missing_values.is_empty()
             && self.heading.unit == old_unit
-            && schema.kind.is_none_or(|kind| kind == self.kind && self.notation.doubt.is_none())
-            && stated
-                .decimal_comma
-                .is_none_or(|is_comma| Some(is_comma) == self.notation.decimal_comma)
-            && stated
-                .month_first
-                .is_none_or(|month_first| Some(month_first) == self.notation.month_first);
+            && keeps_kind
+            && keeps_decimal_mark
+            && keeps_date_order;
         if is_unchanged {
             return Ok(());
         }
@@ -284,7 +288,7 @@ impl Column {
 }
 
 /// Matches schemas to the tables of a file.
-fn pairs(tables: &[Table], schemas: &[TableSchema]) -> Pairs {
+fn pair_schemas_with_tables(tables: &[Table], schemas: &[TableSchema]) -> Pairs {
     let mut pairs = Pairs::new(schemas.len(), tables.len());
     pairs.match_by(schemas.iter().map(|schema| &*schema.source), tables.iter().map(Table::source));
     // The sheet or member of the next edition often has another name.
@@ -300,7 +304,8 @@ fn pairs(tables: &[Table], schemas: &[TableSchema]) -> Pairs {
 pub(crate) fn renamed(tables: &[Table], schemas: &[TableSchema]) -> Option<Vec<TableSchema>> {
     let mut renamed = schemas.to_vec();
     let mut is_needed = false;
-    for (schema, place) in renamed.iter_mut().zip(pairs(tables, schemas).places) {
+    for (schema, place) in renamed.iter_mut().zip(pair_schemas_with_tables(tables, schemas).places)
+    {
         let table = place.and_then(|place| tables.get(place));
         if let Some(table) = table.filter(|table| table.source != schema.source) {
             is_needed |= schema.dialect != Dialect::default();
@@ -313,16 +318,16 @@ pub(crate) fn renamed(tables: &[Table], schemas: &[TableSchema]) -> Option<Vec<T
 /// Applies schemas to the tables of a file, puts the tables in the order of the schemas, and adds
 /// the warnings about their columns.
 pub(crate) fn all(tables: Vec<Table>, schemas: &[TableSchema]) -> Vec<Table> {
-    let pairs = pairs(&tables, schemas);
+    let pairs = pair_schemas_with_tables(&tables, schemas);
     let mut unmatched: Vec<Option<Table>> = tables.into_iter().map(Some).collect();
     let mut tables = Vec::new();
-    let mut absent = Vec::new();
+    let mut absent_sources = Vec::new();
     for (schema, place) in schemas.iter().zip(pairs.places) {
         if let Some(mut table) = place.and_then(|place| unmatched.get_mut(place)?.take()) {
             table.apply(schema);
             tables.push(table);
         } else {
-            absent.push(schema.source.as_str());
+            absent_sources.push(schema.source.as_str());
         }
     }
 
@@ -330,10 +335,10 @@ pub(crate) fn all(tables: Vec<Table>, schemas: &[TableSchema]) -> Vec<Table> {
         table.infer_columns();
         tables.push(table);
     }
-    if !absent.is_empty()
+    if !absent_sources.is_empty()
         && let Some(first) = tables.first_mut()
     {
-        first.warn(absent_tables(&absent));
+        first.warn(absent_tables(&absent_sources));
     }
 
     for table in &mut tables {
@@ -366,20 +371,24 @@ impl Pairs {
     /// Matches the remaining items whose keys are equal, in order.
     fn match_by<K: Ord>(
         &mut self,
-        stated: impl Iterator<Item = K>,
-        found: impl Iterator<Item = K>,
+        stated_keys: impl Iterator<Item = K>,
+        found_keys: impl Iterator<Item = K>,
     ) {
         if self.places.iter().all(Option::is_some) {
             return;
         }
-        let mut free: BTreeMap<K, VecDeque<_>> = BTreeMap::new();
-        for ((index, is_taken), key) in self.is_taken.iter_mut().enumerate().zip(found) {
+        let mut unmatched_by_key: BTreeMap<K, VecDeque<_>> = BTreeMap::new();
+        for ((index, is_taken), key) in self.is_taken.iter_mut().enumerate().zip(found_keys) {
             if !*is_taken {
-                free.entry(key).or_default().push_back((index, is_taken));
+                unmatched_by_key.entry(key).or_default().push_back((index, is_taken));
             }
         }
-        for (place, key) in self.places.iter_mut().zip(stated).filter(|(it, _)| it.is_none()) {
-            if let Some((index, is_taken)) = free.get_mut(&key).and_then(VecDeque::pop_front) {
+        for (place, key) in
+            self.places.iter_mut().zip(stated_keys).filter(|(place, _)| place.is_none())
+        {
+            if let Some((index, is_taken)) =
+                unmatched_by_key.get_mut(&key).and_then(VecDeque::pop_front)
+            {
                 *place = Some(index);
                 *is_taken = true;
             }
@@ -391,13 +400,13 @@ impl Pairs {
 fn duplicate_key(columns: &[&Column], rows: usize) -> Option<Warning> {
     // Each column splits the groups of equal rows. Rows in its empty tail stay in their group, so
     // the work is proportional to the stored cells.
-    let mut groups = vec![0_usize; rows];
+    let mut group_of_row = vec![0_usize; rows];
     let mut count = 0;
     for column in columns {
-        let mut split = HashMap::new();
-        let cells = groups.iter_mut().zip(column.codes.iter());
+        let mut subgroups = HashMap::new();
+        let cells = group_of_row.iter_mut().zip(column.codes.iter());
         for (group, code) in cells.filter(|(_, code)| *code != column.rest) {
-            *group = *split.entry((*group, code)).or_insert_with(|| {
+            *group = *subgroups.entry((*group, code)).or_insert_with(|| {
                 count += 1;
                 count
             });
@@ -405,13 +414,13 @@ fn duplicate_key(columns: &[&Column], rows: usize) -> Option<Warning> {
     }
 
     let mut seen = HashSet::new();
-    let mut repeated = groups.iter().enumerate().filter(|(_, group)| !seen.insert(**group));
+    let mut repeated = group_of_row.iter().enumerate().filter(|(_, group)| !seen.insert(**group));
     let (row, _) = repeated.next()?;
     let count = repeated.count() + 1;
 
-    let list = |texts: Vec<&str>| excerpt(&texts.join(", "));
-    let names = list(columns.iter().map(|column| column.key()).collect());
-    let example = list(columns.iter().map(|column| column.value(row)).collect());
+    let join_excerpt = |texts: Vec<&str>| excerpt(&texts.join(", "));
+    let names = join_excerpt(columns.iter().map(|column| column.key()).collect());
+    let example = join_excerpt(columns.iter().map(|column| column.value(row)).collect());
     let message = sentence!(
         "Nyckeln ”{names}” är inte unik: den upprepas på {count} av raderna, till exempel \
          ”{example}”.",

@@ -120,15 +120,15 @@ impl Codes {
 
     /// Keeps only those rows of some ascending runs that exist.
     pub(crate) fn keep(&mut self, runs: impl Iterator<Item = Range<usize>>) {
-        let mut kept = 0;
+        let mut kept_rows = 0;
         for run in runs {
             let existing = run.start..run.end.min(self.len());
             if !existing.is_empty() {
-                with!(self, list => list.copy_within(existing.clone(), kept));
-                kept += existing.len();
+                with!(self, list => list.copy_within(existing.clone(), kept_rows));
+                kept_rows += existing.len();
             }
         }
-        self.truncate(kept);
+        self.truncate(kept_rows);
     }
 
     /// Calls `visit` with each code. It is quicker than [`Self::iter`].

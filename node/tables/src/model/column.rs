@@ -204,7 +204,11 @@ impl Column {
         let is_number = self.kind == Kind::Number
             && !self.is_stated_missing(text)
             && (self.odd == 0 || !self.is_odd(text));
-        let bare = is_number.then(|| self.bare(text))?;
+        if !is_number {
+            return None;
+        }
+
+        let bare = self.bare(text);
         number::plain(&bare, self.writing.decimal_comma)
     }
 
@@ -247,17 +251,19 @@ impl Column {
     /// Returns the code and text of each value in use, and how many rows have it. The empty tail
     /// counts as one row.
     fn used(&self) -> impl Iterator<Item = (u32, &str, usize)> {
-        let mut rows_with = vec![0_u32; self.values.ends.len()];
-        let mut count = |code: u32| {
-            if let Some(rows) = rows_with.get_mut(code as usize) {
+        let mut rows_by_code = vec![0_u32; self.values.ends.len()];
+        let mut count_row = |code: u32| {
+            if let Some(rows) = rows_by_code.get_mut(code as usize) {
                 *rows += 1;
             }
         };
-        self.codes.each(&mut count);
-        count(self.rest);
+        self.codes.each(&mut count_row);
+        count_row(self.rest);
 
-        let all = (0..).zip(self.values.iter()).zip(rows_with);
-        all.filter(|(_, rows)| *rows > 0).map(|((code, text), rows)| (code, text, rows as usize))
+        let counted_values = (0..).zip(self.values.iter()).zip(rows_by_code);
+        counted_values
+            .filter(|(_, rows)| *rows > 0)
+            .map(|((code, text), rows)| (code, text, rows as usize))
     }
 
     /// Counts the cells of each kind, reading numbers without this unit.
@@ -281,12 +287,12 @@ impl Column {
             }
             if !self.is_stated_missing(text) {
                 let text = self.unmarked(text);
-                let signed =
+                let with_minus =
                     is_money.then(|| number::with_leading_minus(number::without_unit(text, unit)));
                 // The text is owned only if its sign had to be rewritten.
-                let signed = signed.filter(|it| matches!(it, Cow::Owned(_)));
-                tally.is_accounting |= signed.is_some();
-                tally.add(signed.as_deref().unwrap_or(text), unit, rows);
+                let with_minus = with_minus.filter(|amount| matches!(amount, Cow::Owned(_)));
+                tally.is_accounting |= with_minus.is_some();
+                tally.add(with_minus.as_deref().unwrap_or(text), unit, rows);
             }
         }
         tally

@@ -212,20 +212,20 @@ impl Grid {
         self.rows_seen = self.rows_seen.saturating_add(1);
         let mut has_value = false;
         // The columns that got only spaces. They are removed again if the row has no other value.
-        let mut blanks = Vec::new();
+        let mut blank_columns = Vec::new();
         for (column, text) in cells {
             if column >= COLUMNS_MAX {
                 self.is_narrowed = true;
                 continue;
             }
             self.width = self.width.max(column + 1);
-            let Some(number) = self.put(column, text) else { break };
+            let Some(number) = self.store_cell(column, text) else { break };
             if number == EMPTY {
                 continue;
             }
             has_value = has_value || !is_blank(self.text(self.rows, column));
             if !has_value {
-                blanks.push(column);
+                blank_columns.push(column);
             }
         }
 
@@ -237,7 +237,7 @@ impl Grid {
             self.rows += 1;
         } else {
             self.is_below_gap = true;
-            for column in blanks {
+            for column in blank_columns {
                 if let Some(draft) = self.drafts.get_mut(column) {
                     draft.codes.truncate(self.rows);
                 }
@@ -271,16 +271,19 @@ impl Grid {
 
     /// Returns the first non-blank row that has this number or a higher one.
     pub(crate) fn row_from(&self, number: usize) -> Option<usize> {
-        let gap = self.gap_numbers.partition_point(|below| *below <= number);
-        let row = if let Some(previous) = gap.checked_sub(1)
-            && let Some(first_row) = self.below_gaps.get(previous)
-            && let Some(first_number) = self.gap_numbers.get(previous)
+        let gaps_above = self.gap_numbers.partition_point(|below| *below <= number);
+        let row = if let Some(last_gap) = gaps_above.checked_sub(1)
+            && let Some(first_row) = self.below_gaps.get(last_gap)
+            && let Some(first_number) = self.gap_numbers.get(last_gap)
         {
             first_row.saturating_add(number - first_number)
         } else {
             number.saturating_sub(1)
         };
-        let row = self.below_gaps.get(gap).map_or(row, |next| row.min(*next));
+        let row = self
+            .below_gaps
+            .get(gaps_above)
+            .map_or(row, |row_below_next_gap| row.min(*row_below_next_gap));
         (row < self.rows).then_some(row)
     }
 
@@ -291,14 +294,16 @@ impl Grid {
             if self.drafts.len() <= column {
                 self.drafts.resize_with(column + 1, Draft::new);
             }
-            self.drafts.get_mut(column).into_iter().for_each(|it| it.has_numbers_as_text = true);
+            if let Some(draft) = self.drafts.get_mut(column) {
+                draft.has_numbers_as_text = true;
+            }
         }
     }
 
     /// Puts a value into a column of the next row. Returns its number, or `None` if there is no
     /// room.
     #[inline]
-    fn put(&mut self, column: usize, text: &str) -> Option<u32> {
+    fn store_cell(&mut self, column: usize, text: &str) -> Option<u32> {
         if text.is_empty() {
             return Some(EMPTY);
         }
@@ -307,7 +312,7 @@ impl Grid {
         }
 
         let Some(draft) = self.drafts.get_mut(column) else { return Some(EMPTY) };
-        let before = draft.values.text.len();
+        let bytes_before = draft.values.text.len();
         let number = draft.number(text);
         if number == EMPTY {
             return Some(EMPTY);
@@ -315,8 +320,8 @@ impl Grid {
 
         // The empty cells since the column's last value are stored now, and count against the
         // limit.
-        let added = (self.rows + 1).saturating_sub(draft.codes.len());
-        if !self.left.take(added, draft.values.text.len() - before) {
+        let added_cells = (self.rows + 1).saturating_sub(draft.codes.len());
+        if !self.left.take(added_cells, draft.values.text.len() - bytes_before) {
             self.is_cut = true;
             return None;
         }
@@ -327,15 +332,16 @@ impl Grid {
         Some(number)
     }
 
-    /// Reserves room for the rows of a file of `length` bytes, judging by those in its first `read`
-    /// bytes. Columns that grow by doubling take up to twice the memory, and are copied each time.
+    /// Reserves room for the rows of a file of `file_bytes` bytes, judging by those in its first
+    /// `bytes_read` bytes. Columns that grow by doubling take up to twice the memory, and are
+    /// copied each time.
     ///
     /// Nearly unique columns have duplicates from now on, until [`Self::merge_duplicates`].
-    pub(crate) fn reserve(&mut self, length: usize, read: usize) {
+    pub(crate) fn reserve(&mut self, file_bytes: usize, bytes_read: usize) {
         const DISTINCT_MIN: usize = if cfg!(test) { 64 } else { 4_096 };
 
-        let estimate = self.rows.saturating_mul(length) / read.max(1);
-        let more_rows = (estimate + estimate / 16).saturating_sub(self.rows);
+        let estimated_rows = self.rows.saturating_mul(file_bytes) / bytes_read.max(1);
+        let more_rows = (estimated_rows + estimated_rows / 16).saturating_sub(self.rows);
         let more_rows = more_rows.min(self.left.cells / self.drafts.len().max(1));
 
         // A column whose first thousands of values are nearly all different will go on so.
@@ -344,8 +350,8 @@ impl Grid {
             draft.codes.reserve_exact(more_rows);
             let distinct = draft.values.ends.len();
             if distinct >= nearly_all {
-                let bytes = draft.values.text.len().saturating_mul(more_rows) / distinct;
-                draft.values.text.reserve_exact(bytes.min(self.left.bytes));
+                let more_bytes = draft.values.text.len().saturating_mul(more_rows) / distinct;
+                draft.values.text.reserve_exact(more_bytes.min(self.left.bytes));
                 draft.values.ends.reserve_exact(more_rows);
                 draft.known = Index::default();
                 draft.is_appending = true;

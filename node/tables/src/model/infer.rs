@@ -151,11 +151,12 @@ impl Evidence {
             return;
         }
         for is_comma in [true, false] {
-            let (decimal, other) = tally.marks(is_comma);
+            let (decimal_mark, other_mark) = tally.decimal_and_other_mark(is_comma);
             let is_usual = origin.usual_decimal_comma() == Some(is_comma);
-            let grouped = other.grouping + usize::from(is_usual && tally.looks_grouped(!is_comma));
-            self.decimal_comma.add(is_comma, decimal.decimal + grouped);
-            self.point_groups.add(is_comma, grouped);
+            let grouped_rows =
+                other_mark.grouping + usize::from(is_usual && tally.looks_grouped(!is_comma));
+            self.decimal_comma.add(is_comma, decimal_mark.decimal + grouped_rows);
+            self.point_groups.add(is_comma, grouped_rows);
         }
     }
 
@@ -229,17 +230,17 @@ impl Tally {
         }
 
         let text = trim(text);
-        let count = |holds: bool| if holds { rows } else { 0 };
+        let rows_if = |holds: bool| if holds { rows } else { 0 };
         self.rows += rows;
         if date::is_iso(text) {
             self.dates += rows;
             return;
         }
-        self.short_booleans += count(short_boolean(text).is_some());
+        self.short_booleans += rows_if(short_boolean(text).is_some());
 
-        let bare = number::without_unit(text, unit);
-        if let Some(readings) = number::readings(bare) {
-            self.add_number(bare, readings, rows);
+        let without_unit = number::without_unit(text, unit);
+        if let Some(readings) = number::readings(without_unit) {
+            self.add_number(without_unit, readings, rows);
             // 20240131 is a date too.
             if text.len() == 8 && !readings.has_comma && !readings.has_point {
                 self.add_date(text, rows);
@@ -248,18 +249,18 @@ impl Tally {
         }
 
         self.add_date(text, rows);
-        self.seasons += count(is_season(text));
-        self.booleans += count(boolean(text).is_some());
-        self.geometries += count(is_geometry(text));
-        self.bounds += count(number::is_bound(text));
+        self.seasons += rows_if(is_season(text));
+        self.booleans += rows_if(boolean(text).is_some());
+        self.geometries += rows_if(is_geometry(text));
+        self.bounds += rows_if(number::is_bound(text));
         if let Some(found) = number::currency(text) {
             let (currency, amounts) = self.currency.get_or_insert((found, 0));
-            *amounts += count(*currency == found);
+            *amounts += rows_if(*currency == found);
         }
     }
 
     fn add_number(&mut self, text: &str, readings: Readings, rows: usize) {
-        let count = |holds: bool| if holds { rows } else { 0 };
+        let rows_if = |holds: bool| if holds { rows } else { 0 };
         let Readings { with_comma, with_point, has_comma, has_point } = readings;
         if has_comma || has_point {
             // A mark is ambiguous if the number is valid with either decimal mark, as `1,234` is.
@@ -275,14 +276,14 @@ impl Tally {
                 (false, _) => self.point.decimal += rows,
             }
         } else {
-            let size = with_comma.map_or(0.0, f64::abs);
-            self.hundreds += usize::from((100.0..1000.0).contains(&size));
-            self.ungrouped += count(size >= 1000.0);
+            let magnitude = with_comma.map_or(0.0, f64::abs);
+            self.hundreds += usize::from((100.0..1000.0).contains(&magnitude));
+            self.ungrouped += rows_if(magnitude >= 1000.0);
         }
 
         self.numbers += rows;
-        self.percents += count(text.ends_with('%'));
-        self.codes += count(number::is_code(text));
+        self.percents += rows_if(text.ends_with('%'));
+        self.codes += rows_if(number::is_code(text));
     }
 
     fn add_date(&mut self, text: &str, rows: usize) {
@@ -342,14 +343,14 @@ impl Tally {
         if self.is_most(self.seasons) && self.seasons >= self.dates {
             Typing::of(Kind::Text)
         } else if is_enough(self.dates) && self.dates >= self.numbers {
-            let (typing, fitting) = self.as_dates(clues, stated);
-            if self.is_most(fitting) { typing } else { Typing::in_doubt(Doubt::MixedDates) }
+            let (typing, fitting_rows) = self.as_dates(clues, stated);
+            if self.is_most(fitting_rows) { typing } else { Typing::in_doubt(Doubt::MixedDates) }
         } else if self.has_codes(heading) && self.numbers > 0 {
-            let fitting = self.numbers_with(true).max(self.numbers_with(false));
-            Typing::of(if self.is_all(fitting) { Kind::Code } else { Kind::Text })
+            let fitting_rows = self.numbers_valid_with(true).max(self.numbers_valid_with(false));
+            Typing::of(if self.is_all(fitting_rows) { Kind::Code } else { Kind::Text })
         } else if self.numbers > 0 && is_enough(self.numbers + self.bounds) {
-            let (typing, fitting) = self.as_numbers(clues, stated);
-            if self.is_most(fitting) { typing } else { Typing::in_doubt(Doubt::MixedNumbers) }
+            let (typing, fitting_rows) = self.as_numbers(clues, stated);
+            if self.is_most(fitting_rows) { typing } else { Typing::in_doubt(Doubt::MixedNumbers) }
         } else if self.currency().is_some() && !has_labels {
             Typing::in_doubt(Doubt::Currency)
         } else if self.is_all(self.booleans) {
@@ -363,14 +364,14 @@ impl Tally {
 
     /// Returns the type for a given kind, or `None` if most cells are not of that kind.
     pub(crate) fn fit(&self, kind: Kind, clues: Clues, stated: Stated) -> Option<Typing> {
-        let (typing, fitting) = match kind {
+        let (typing, fitting_rows) = match kind {
             Kind::Number => self.as_numbers(clues, stated),
             Kind::Date => self.as_dates(clues, stated),
             Kind::Boolean => (Typing::of(kind), self.booleans + self.short_booleans),
             Kind::Geometry => (Typing::of(kind), self.geometries),
             Kind::Text | Kind::Code => (Typing::of(kind), self.rows),
         };
-        (fitting * 2 >= self.rows).then_some(typing)
+        (fitting_rows * 2 >= self.rows).then_some(typing)
     }
 
     fn has_codes(&self, heading: &Heading) -> bool {
@@ -388,36 +389,39 @@ impl Tally {
             Err(doubt) => return (Typing::in_doubt(doubt), self.numbers + self.bounds),
         };
         let is_percent = self.percents * 2 > self.numbers;
-        let other_scale = self.percents.min(self.numbers - self.percents);
-        let fitting = self.numbers_with(decimal_comma == Some(true)).saturating_sub(other_scale);
+        let rows_in_other_scale = self.percents.min(self.numbers - self.percents);
+        let fitting_rows = self
+            .numbers_valid_with(decimal_comma == Some(true))
+            .saturating_sub(rows_in_other_scale);
         let notation = Notation {
             decimal_comma,
             is_percent,
             is_accounting: self.is_accounting,
             ..Notation::default()
         };
-        (Typing { kind: Kind::Number, notation }, fitting + self.bounds)
+        (Typing { kind: Kind::Number, notation }, fitting_rows + self.bounds)
     }
 
     /// Returns the uses of the decimal mark and of the other mark.
-    const fn marks(&self, decimal_comma: bool) -> (MarkUse, MarkUse) {
+    const fn decimal_and_other_mark(&self, decimal_comma: bool) -> (MarkUse, MarkUse) {
         if decimal_comma { (self.comma, self.point) } else { (self.point, self.comma) }
     }
 
     /// Counts the rows that are numbers only with this decimal mark.
-    const fn needing(&self, decimal_comma: bool) -> usize {
-        let (decimal, other) = self.marks(decimal_comma);
+    const fn rows_requiring_mark(&self, decimal_comma: bool) -> usize {
+        let (decimal, other) = self.decimal_and_other_mark(decimal_comma);
         decimal.decimal + other.grouping
     }
 
     /// Counts the rows that are numbers with this decimal mark.
-    const fn numbers_with(&self, decimal_comma: bool) -> usize {
-        self.numbers - self.needing(!decimal_comma)
+    const fn numbers_valid_with(&self, decimal_comma: bool) -> usize {
+        self.numbers - self.rows_requiring_mark(!decimal_comma)
     }
 
     /// Returns whether the reader may have written all the numbers, from typed cells.
     fn is_typed(&self, origin: Origin) -> bool {
-        origin == Origin::Typed && self.needing(true) + self.comma.either + self.comma.grouping == 0
+        origin == Origin::Typed
+            && self.rows_requiring_mark(true) + self.comma.either + self.comma.grouping == 0
     }
 
     /// Returns whether the comma, or the point, seems to separate thousands: many values have
@@ -425,9 +429,9 @@ impl Tally {
     const fn looks_grouped(&self, is_comma: bool) -> bool {
         const VALUES_MIN: usize = 5;
         const HUNDREDS_MIN: usize = 2;
-        self.marks(is_comma).0.either_values >= VALUES_MIN
+        self.decimal_and_other_mark(is_comma).0.either_values >= VALUES_MIN
             && self.hundreds >= HUNDREDS_MIN
-            && self.ungrouped + self.needing(is_comma) == 0
+            && self.ungrouped + self.rows_requiring_mark(is_comma) == 0
     }
 
     /// Decides whether the decimal mark is a comma; `None` if no number depends on it.
@@ -436,18 +440,19 @@ impl Tally {
             return Ok((self.point.decimal + self.point.either > 0).then_some(false));
         }
 
-        let usual = clues.origin.usual_decimal_comma();
-        let for_comma = self.needing(true);
-        let for_point = self.needing(false);
-        if for_comma + for_point > 0 {
-            let is_comma = for_comma > for_point || (for_comma == for_point && usual == Some(true));
+        let usual_is_comma = clues.origin.usual_decimal_comma();
+        let rows_for_comma = self.rows_requiring_mark(true);
+        let rows_for_point = self.rows_requiring_mark(false);
+        if rows_for_comma + rows_for_point > 0 {
+            let is_comma = rows_for_comma > rows_for_point
+                || (rows_for_comma == rows_for_point && usual_is_comma == Some(true));
             // The other mark separates thousands only if nothing suggests that it is decimal too.
-            let (_, other) = self.marks(is_comma);
-            let separates_thousands = other.decimal == 0
-                && (other.grouping > 0
-                    || usual == Some(is_comma)
+            let (_, other_mark) = self.decimal_and_other_mark(is_comma);
+            let separates_thousands = other_mark.decimal == 0
+                && (other_mark.grouping > 0
+                    || usual_is_comma == Some(is_comma)
                     || clues.table.point_groups == Votes::All(is_comma));
-            let is_clear = other.either == 0 || separates_thousands;
+            let is_clear = other_mark.either == 0 || separates_thousands;
             return if is_clear { Ok(Some(is_comma)) } else { Err(Doubt::AmbiguousNumber) };
         }
 
@@ -463,7 +468,7 @@ impl Tally {
     /// Decides the decimal mark of a column whose only marks are like that of `1,250` or, without
     /// `has_comma`, that of `1.250`.
     fn decimal_comma_by_clues(&self, has_comma: bool, clues: Clues) -> Option<bool> {
-        let usual = clues.origin.usual_decimal_comma();
+        let usual_is_comma = clues.origin.usual_decimal_comma();
         match clues.table.decimal_comma {
             Votes::All(is_comma) if is_comma == has_comma => Some(is_comma),
             Votes::All(is_comma) => {
@@ -471,21 +476,20 @@ impl Tally {
                 let may_be_thousands =
                     self.ungrouped == 0 && (has_comma || self.numbers > self.point.either);
                 let is_grouped = clues.table.point_groups == Votes::All(is_comma)
-                    || (usual == Some(is_comma) && may_be_thousands);
+                    || (usual_is_comma == Some(is_comma) && may_be_thousands);
                 is_grouped.then_some(is_comma)
             }
-            Votes::None | Votes::Split => {
-                usual.filter(|usual| *usual == has_comma && !self.looks_grouped(has_comma))
-            }
+            Votes::None | Votes::Split => usual_is_comma
+                .filter(|is_comma| *is_comma == has_comma && !self.looks_grouped(has_comma)),
         }
     }
 
     /// Reads the column as dates, and counts the rows that support that reading.
     fn as_dates(&self, clues: Clues, stated: Stated) -> (Typing, usize) {
-        let has_both = self.day_first > 0 && self.month_first > 0;
+        let has_both_orders = self.day_first > 0 && self.month_first > 0;
         let month_first = match clues.table.month_first {
             _ if stated.month_first.is_some() => stated.month_first,
-            _ if has_both && self.either_order > 0 => None,
+            _ if has_both_orders && self.either_order > 0 => None,
             _ if self.day_first + self.month_first > 0 => Some(self.month_first > self.day_first),
             Votes::All(month_first) if self.either_order > 0 && self.dotted == 0 => {
                 Some(month_first)
@@ -495,9 +499,10 @@ impl Tally {
         if month_first.is_none() && self.either_order > 0 {
             return (Typing::in_doubt(Doubt::AmbiguousDate), self.dates);
         }
-        let others = if month_first == Some(true) { self.day_first } else { self.month_first };
+        let rows_in_other_order =
+            if month_first == Some(true) { self.day_first } else { self.month_first };
         let notation = Notation { month_first, ..Notation::default() };
-        (Typing { kind: Kind::Date, notation }, self.dates - others)
+        (Typing { kind: Kind::Date, notation }, self.dates - rows_in_other_order)
     }
 }
 

@@ -284,14 +284,14 @@ impl Column {
             return Vec::new();
         }
         // In a column of numbers or dates, a total is one of the odd cells.
-        let first = if matches!(self.kind, Kind::Text | Kind::Code) { 0 } else { self.ranked };
+        let first_code = if matches!(self.kind, Kind::Text | Kind::Code) { 0 } else { self.ranked };
         let has_countries =
             || self.different().any(|text| is_listed(&text.trim().to_lowercase(), COUNTRIES));
-        let is_like = |code: &u32| {
+        let looks_like_total = |code: &u32| {
             let text = self.values.text(*code);
             self.is_like_total(text, least) && !(is_sweden(text) && has_countries())
         };
-        (first..self.values.len()).filter(is_like).collect()
+        (first_code..self.values.len()).filter(looks_like_total).collect()
     }
 
     /// Returns whether one of its values looks at least this much like a total.
@@ -361,28 +361,35 @@ impl Column {
         // So many quantities within so short a range would hardly all be different.
         let is_dense = (greatest - least) * 8.0 <= f64::from(self.ranked).powi(2);
         let is_amount = number_kind.is_amount() || self.mentions("per");
-        let names_year = self
+        let is_named_year = self
             .words()
             .iter()
             .any(|word| ["år", "year", "jahr", "anno"].iter().any(|end| word.ends_with(end)));
-        let may_be_years = names_year || self.is_called(PERIODS) || (is_gapless && self.ranked > 2);
+        let may_be_years =
+            is_named_year || self.is_called(PERIODS) || (is_gapless && self.ranked > 2);
         let is_period = self.is_called(PERIODS) && least >= 0.0;
-        let rows_with_each = cells.coded_rows() / self.ranked as usize;
+        let rows_per_value = cells.coded_rows() / self.ranked as usize;
 
-        if !is_amount && ((are_years(cells) && may_be_years && !self.has_unit()) || is_period) {
+        let has_years = || are_years(cells) && may_be_years && !self.has_unit();
+        let is_serial_number = || self.is_unique(cells) && (is_gapless || is_dense);
+        let has_few_repeated_values =
+            least >= 1.0 && (2..=12).contains(&self.ranked) && rows_per_value >= 20;
+        let has_repeated_codes = || cells.common_length() >= Some(3) && rows_per_value >= 10;
+
+        if !is_amount && (has_years() || is_period) {
             ColumnRole::Time
         } else if !is_amount && self.is_scale() {
             ColumnRole::Category
         } else if self.is_named_quantity() {
             ColumnRole::Measure
-        } else if is_row_number || (self.is_unique(cells) && (is_gapless || is_dense)) {
+        } else if is_row_number || is_serial_number() {
             ColumnRole::Identifier
-        } else if least >= 1.0 && (2..=12).contains(&self.ranked) && rows_with_each >= 20 {
+        } else if has_few_repeated_values {
             // Bus lines 1, 2 and 4: few values, and many rows with each.
             ColumnRole::Category
         } else if number_kind == NumberKind::Category
             || self.may_be_code(cells)
-            || (cells.common_length() >= Some(3) && rows_with_each >= 10)
+            || has_repeated_codes()
         {
             ColumnRole::Code
         } else {
@@ -558,7 +565,7 @@ pub(crate) fn likeness(text: &str) -> Option<Likeness> {
 
     let lower = text.to_lowercase();
     let mut words = split_words(&lower);
-    let first = words.next().unwrap_or_default();
+    let first_word = words.next().unwrap_or_default();
     // Capitals after the first word suggest a name, such as `Total Måleri`.
     let is_name = split_words(text).skip(1).any(|word| word.starts_with(char::is_uppercase));
     let is_label = is_open_range
@@ -566,13 +573,13 @@ pub(crate) fn likeness(text: &str) -> Option<Likeness> {
         || TOTAL_VALUES
             .contains(&lower.trim_matches(|character: char| !character.is_alphanumeric()))
         || lower.split(' ').next() == Some("s:a")
-        || is_listed(words.last().unwrap_or(first), TOTALS);
+        || is_listed(words.last().unwrap_or(first_word), TOTALS);
 
     if is_label {
         Some(Likeness::Label)
-    } else if is_listed(first, TOTALS) {
+    } else if is_listed(first_word, TOTALS) {
         Some(if is_name { Likeness::Name } else { Likeness::Label })
     } else {
-        (!is_name && is_listed(first, TOTAL_BEGINNINGS)).then_some(Likeness::Beginning)
+        (!is_name && is_listed(first_word, TOTAL_BEGINNINGS)).then_some(Likeness::Beginning)
     }
 }

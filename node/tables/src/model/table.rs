@@ -108,12 +108,12 @@ impl Table {
 
     pub(crate) fn column_index(&self, name: &str) -> Option<usize> {
         let by_key = self.columns.iter().position(|column| column.key == name);
-        by_key.or_else(|| self.columns.iter().position(|column| column.name() == name)).or_else(
-            || {
-                let name = fold_name(name);
-                self.columns.iter().position(|column| fold_name(&column.key) == name)
-            },
-        )
+        let by_name = || self.columns.iter().position(|column| column.name() == name);
+        let by_folded_key = || {
+            let folded_name = fold_name(name);
+            self.columns.iter().position(|column| fold_name(&column.key) == folded_name)
+        };
+        by_key.or_else(by_name).or_else(by_folded_key)
     }
 
     /// Returns the number of rows, excluding the header.
@@ -237,7 +237,7 @@ impl Table {
     pub(crate) fn new(grid: Grid, headings: Vec<Heading>, rows: &DataRows, marks: Marks) -> Self {
         let mut table = Self { rows: rows.len(), is_cut: grid.is_cut, ..Self::empty() };
         if grid.is_cut {
-            table.warn(Warning::from_code(WarningCode::RowsLeftOut, cut()));
+            table.warn(Warning::from_code(WarningCode::RowsLeftOut, rows_left_out_message()));
         }
         if grid.is_narrowed {
             let message = sentence!(
@@ -247,9 +247,9 @@ impl Table {
             table.warn(Warning::from_code(WarningCode::ColumnsLeftOut, message));
         }
         table.columns = typed_columns(grid, headings, rows, marks);
-        let mut taken = BTreeSet::new();
+        let mut used_keys = BTreeSet::new();
         for (index, column) in table.columns.iter_mut().enumerate() {
-            column.key = unique_key(&column.heading.name, index, &mut taken);
+            column.key = unique_key(&column.heading.name, index, &mut used_keys);
         }
         table
     }
@@ -296,20 +296,20 @@ pub(crate) fn fold_name(name: &str) -> String {
 }
 
 /// Makes a key for the column at `index` that is not yet taken, and takes it.
-pub(crate) fn unique_key(name: &str, index: usize, taken: &mut BTreeSet<String>) -> String {
+pub(crate) fn unique_key(name: &str, index: usize, used_keys: &mut BTreeSet<String>) -> String {
     let mut key = one_line(name);
     if key.is_empty() {
         key = format!("column_{}", index + 1);
     }
-    while taken.contains(&key) {
+    while used_keys.contains(&key) {
         key = format!("{key}_{}", index + 1);
     }
-    taken.insert(key.clone());
+    used_keys.insert(key.clone());
     key
 }
 
 /// Returns the message for a table whose last rows were left out.
-fn cut() -> Sentence {
+fn rows_left_out_message() -> Sentence {
     say(
         "Filen är för stor eller för ojämn för att visas i sin helhet: den har över 268 miljoner \
          celler, eller långt fler celler än byte. De första raderna visas, och hela filen kan \

@@ -138,11 +138,11 @@ impl Column {
             scales.push(number?.scale);
         }
 
-        let (scale, greatest) = survey.exact()?;
-        for (amount, own) in amounts.iter_mut().zip(scales) {
-            *amount = Decimal { digits: *amount, scale: own }.rescaled(scale)?;
+        let (common_scale, greatest) = survey.exact()?;
+        for (amount, own_scale) in amounts.iter_mut().zip(scales) {
+            *amount = Decimal { digits: *amount, scale: own_scale }.rescaled(common_scale)?;
         }
-        Some((ValueType::exact(greatest, scale), amounts))
+        Some((ValueType::exact(greatest, common_scale), amounts))
     }
 
     /// Returns each ranked number as it is written, or `None` for one that has too many digits.
@@ -221,36 +221,41 @@ impl Column {
 }
 
 /// Parses a short number that has only digits, and perhaps a minus and a mark between them.
-fn simple_decimal(text: &str, mark: u8) -> Option<(i128, u8)> {
-    let bare = text.strip_prefix('-').unwrap_or(text).as_bytes();
-    if bare.len() > 18 || !bare.first()?.is_ascii_digit() || !bare.last()?.is_ascii_digit() {
+fn simple_decimal(text: &str, decimal_mark: u8) -> Option<(i128, u8)> {
+    let unsigned = text.strip_prefix('-').unwrap_or(text).as_bytes();
+    if unsigned.len() > 18
+        || !unsigned.first()?.is_ascii_digit()
+        || !unsigned.last()?.is_ascii_digit()
+    {
         return None;
     }
     let mut digits = 0_i64;
     let mut scale = 0;
-    for (index, byte) in bare.iter().enumerate() {
+    for (index, byte) in unsigned.iter().enumerate() {
         if byte.is_ascii_digit() {
             digits = digits * 10 + i64::from(byte - b'0');
-        } else if *byte == mark && scale == 0 {
-            scale = u8::try_from(bare.len() - index - 1).ok()?;
+        } else if *byte == decimal_mark && scale == 0 {
+            scale = u8::try_from(unsigned.len() - index - 1).ok()?;
         } else {
             return None;
         }
     }
-    Some((if bare.len() < text.len() { -digits } else { digits }.into(), scale))
+    let is_negative = unsigned.len() < text.len();
+    let signed_digits = if is_negative { -digits } else { digits };
+    Some((signed_digits.into(), scale))
 }
 
 /// Parses the result of [`number::plain`].
 fn decimal(plain: &str) -> Option<(i128, u8)> {
     let (mantissa, exponent) = plain.split_once('e').unwrap_or((plain, "0"));
-    let (whole, decimals) = mantissa.split_once('.').unwrap_or((mantissa, ""));
-    let digits = [whole, decimals].concat().parse().ok()?;
+    let (integer_part, decimals) = mantissa.split_once('.').unwrap_or((mantissa, ""));
+    let digits = [integer_part, decimals].concat().parse().ok()?;
     let scale = i32::try_from(decimals.len()).ok()?.checked_sub(exponent.parse().ok()?)?;
-    let count = u8::try_from(scale.unsigned_abs()).ok()?;
+    let absolute_scale = u8::try_from(scale.unsigned_abs()).ok()?;
     if scale < 0 {
-        return Some((Decimal { digits, scale: 0 }.rescaled(count)?, 0));
+        return Some((Decimal { digits, scale: 0 }.rescaled(absolute_scale)?, 0));
     }
-    Some((digits, count))
+    Some((digits, absolute_scale))
 }
 
 /// Returns the nanoseconds of a timestamp, and whether it states a time zone.
@@ -267,7 +272,8 @@ pub(crate) fn time_details(text: &str) -> (i64, bool) {
     for (digit, unit) in digits.zip(NANOS_PER_DECIMAL) {
         nanos += i64::from(digit - b'0') * unit;
     }
-    (nanos, time.iter().any(|byte| matches!(byte, b'Z' | b'z' | b'+' | b'-')))
+    let has_zone = time.iter().any(|byte| matches!(byte, b'Z' | b'z' | b'+' | b'-'));
+    (nanos, has_zone)
 }
 
 /// Returns the bytes after the first that matches, or none.

@@ -89,15 +89,15 @@ fn search_values(column: &Column, mut tally: Tally<'_>) -> Vec<Hit> {
     let field = Field { name: column.name(), ..Field::default() };
     let sieve = Sieve::of(field.name);
     let mut is_unsearched: Vec<bool> = column.different().map(|text| sieve.passes(text)).collect();
-    let mut unsearched = is_unsearched.iter().filter(|flag| **flag).count();
+    let mut unsearched_count = is_unsearched.iter().filter(|flag| **flag).count();
 
     for code in column.codes.iter() {
-        if unsearched == 0 {
+        if unsearched_count == 0 {
             break;
         }
         if is_unsearched.get_mut(code as usize).is_some_and(core::mem::take) {
             tally.add_sifted(column.values.text(code), field, code as usize);
-            unsearched -= 1;
+            unsearched_count -= 1;
         }
     }
     tally.finish()
@@ -124,9 +124,9 @@ fn in_column(table: usize, column: &Column, numbers: &mut CellNumbers) -> Option
     numbers.reported.extend(hits.iter().map(|hit| hit.number));
 
     let flags = flag_values(column, &hits)?;
-    let is_one = |code: u32| flags.get(code as usize).copied().unwrap_or_default();
-    let first = column.codes.iter().position(is_one)? + 1;
-    let count = column.codes.iter().filter(|code| is_one(*code)).count();
+    let has_identity_number = |code: u32| flags.get(code as usize).copied().unwrap_or_default();
+    let first = column.codes.iter().position(has_identity_number)? + 1;
+    let count = column.codes.iter().filter(|code| has_identity_number(*code)).count();
 
     let key = mask_identity_numbers(column.key());
     let name = excerpt(&key);

@@ -77,47 +77,49 @@ pub(crate) fn may_have_candidates(text: &str, digits_min: usize) -> bool {
         return text.bytes().filter(u8::is_ascii_digit).count() >= digits_min;
     };
     // Each has a bit wherever so many digits follow each other.
-    let three = digits & digits >> 1 & digits >> 2;
-    let four = three & three >> 1;
-    let six = three & three >> 3;
+    let runs_of_three = digits & digits >> 1 & digits >> 2;
+    let runs_of_four = runs_of_three & runs_of_three >> 1;
+    let runs_of_six = runs_of_three & runs_of_three >> 3;
     // The forms without six digits in a row are `80-01-01-1234` and `8 001 011 234`.
-    let after_first = |bits: u64| bits & bits.wrapping_add(bits.isolate_lowest_one());
-    let ends_with_four = || four & after_first(after_first(after_first(digits))) != 0;
-    let has_thousands = || after_first(after_first(three)) != 0;
-    (six != 0 || ends_with_four() || has_thousands()) && digits.count_ones() as usize >= digits_min
+    let without_first_run = |bits: u64| bits & bits.wrapping_add(bits.isolate_lowest_one());
+    let ends_with_four =
+        || runs_of_four & without_first_run(without_first_run(without_first_run(digits))) != 0;
+    let has_thousands = || without_first_run(without_first_run(runs_of_three)) != 0;
+    (runs_of_six != 0 || ends_with_four() || has_thousands())
+        && digits.count_ones() as usize >= digits_min
 }
 
 /// Returns all candidates in a text, in order.
 pub(crate) fn candidates(text: &str) -> impl Iterator<Item = Candidate> {
     let bytes = text.as_bytes();
-    let mut at = 0;
+    let mut position = 0;
     core::iter::from_fn(move || {
         loop {
-            at += bytes.get(at..)?.iter().position(u8::is_ascii_digit)?;
+            position += bytes.get(position..)?.iter().position(u8::is_ascii_digit)?;
             // A space in a URL is not part of the number that follows it.
-            if at > 0 && from(bytes, at - 1).starts_with(b"%20") {
-                at += 2;
+            if position > 0 && bytes_from(bytes, position - 1).starts_with(b"%20") {
+                position += 2;
                 continue;
             }
 
-            let start = at;
-            let first = Digits::at(bytes, start);
-            at += first.count;
+            let start = position;
+            let first_group = Digits::at(bytes, start);
+            position += first_group.count;
             // A hash or a UUID has many short groups of digits, which a letter ends.
-            if first.count < 7 && bytes.get(at).is_none_or(u8::is_ascii_alphabetic) {
+            if first_group.count < 7 && bytes.get(position).is_none_or(u8::is_ascii_alphabetic) {
                 continue;
             }
-            let Some(written) = Written::parse(text, start, first) else { continue };
+            let Some(written) = Written::parse(text, start, first_group) else { continue };
             let Some(candidate) = written.candidate(bytes, start) else { continue };
             if candidate.is_valid() {
-                at = written.end;
+                position = written.end;
             }
             return Some(candidate);
         }
     })
 }
 
-fn from(bytes: &[u8], at: usize) -> &[u8] {
+fn bytes_from(bytes: &[u8], at: usize) -> &[u8] {
     bytes.get(at..).unwrap_or_default()
 }
 
@@ -130,7 +132,7 @@ struct Digits {
 
 impl Digits {
     fn at(bytes: &[u8], at: usize) -> Self {
-        let digits = from(bytes, at).iter().take_while(|byte| byte.is_ascii_digit());
+        let digits = bytes_from(bytes, at).iter().take_while(|byte| byte.is_ascii_digit());
         digits.fold(Self { value: 0, count: 0 }, |sum, digit| Self {
             value: sum.value.wrapping_mul(10).wrapping_add(u64::from(digit - b'0')),
             count: sum.count + 1,
@@ -154,24 +156,27 @@ fn is_space(character: char) -> bool {
         || matches!(character, '\u{2060}' | '\u{3000}' | '\u{feff}')
 }
 
-/// Skips up to `most` matching characters and returns the offset after them.
+/// Skips up to `chars_max` matching characters and returns the offset after them.
 #[inline]
-fn skip(text: &str, at: usize, most: usize, matches: impl Fn(char) -> bool) -> usize {
-    let characters = text.get(at..).unwrap_or_default().chars().take(most);
+fn skip_chars(text: &str, at: usize, chars_max: usize, matches: impl Fn(char) -> bool) -> usize {
+    let characters = text.get(at..).unwrap_or_default().chars().take(chars_max);
     at + characters.take_while(|character| matches(*character)).map(char::len_utf8).sum::<usize>()
 }
 
 /// Reads the separator before the last four digits. Returns its spelling and its end.
 fn separator(text: &str, at: usize) -> Option<(Spelling, usize)> {
-    let spaces = skip(text, at, 3, is_space);
-    let dash = skip(text, spaces, 2, is_dash).max(skip(text, spaces, 1, |sign| sign == '+'));
-    if dash == spaces {
-        let end = spaces.max(skip(text, at, 1, |sign| sign == '/' || sign == '_'));
+    let after_spaces = skip_chars(text, at, 3, is_space);
+    let after_dash =
+        skip_chars(text, after_spaces, 2, is_dash)
+            .max(skip_chars(text, after_spaces, 1, |sign| sign == '+'));
+    if after_dash == after_spaces {
+        let end = after_spaces.max(skip_chars(text, at, 1, |sign| sign == '/' || sign == '_'));
         return (end > at).then_some((Spelling::Spaced, end));
     }
-    let end = skip(text, dash, 3, |next| is_space(next) || next == '\r' || next == '\n');
+    let end =
+        skip_chars(text, after_dash, 3, |next| is_space(next) || next == '\r' || next == '\n');
     // In `101010 -1212` the dash may be a minus sign.
-    let is_sign = spaces > at && end == dash;
+    let is_sign = after_spaces > at && end == after_dash;
     Some((if is_sign { Spelling::Spaced } else { Spelling::Distinctive }, end))
 }
 
@@ -189,14 +194,16 @@ impl Written {
     /// Reads the number whose first group of digits is `first`.
     fn parse(text: &str, start: usize, first: Digits) -> Option<Self> {
         let end = start + first.count;
-        let whole = Self { digits: first, end, separated: None, is_ambiguous: false };
+        let first_group_only = Self { digits: first, end, separated: None, is_ambiguous: false };
         match first.count {
-            1 => whole.with_exponent(text.as_bytes()).or_else(|| whole.with_thousands(text)),
-            3 => whole.with_thousands(text),
-            2 | 4 => whole.with_month_and_day(text)?.with_last_four(text),
-            6 => whole.with_last_four(text),
-            8 => whole.with_last_four(text).or(Some(whole)),
-            7 | 9 | 10 | 12 => Some(whole),
+            1 => first_group_only
+                .with_exponent(text.as_bytes())
+                .or_else(|| first_group_only.with_thousands(text)),
+            3 => first_group_only.with_thousands(text),
+            2 | 4 => first_group_only.with_month_and_day(text)?.with_last_four(text),
+            6 => first_group_only.with_last_four(text),
+            8 => first_group_only.with_last_four(text).or(Some(first_group_only)),
+            7 | 9 | 10 | 12 => Some(first_group_only),
             _ => None,
         }
     }
@@ -215,7 +222,7 @@ impl Written {
     fn with_month_and_day(self, text: &str) -> Option<Self> {
         let is_separator = |sign| is_dash(sign) || is_space(sign) || sign == '.' || sign == '/';
         let next = |so_far: Self| {
-            let at = skip(text, so_far.end, 1, is_separator);
+            let at = skip_chars(text, so_far.end, 1, is_separator);
             so_far.with_group(text, at, 2)
         };
         // After such a date, a plus sign begins a time zone.
@@ -234,29 +241,35 @@ impl Written {
 
     /// Reads the rest of `8 001 011 234`, as a spreadsheet formats a large number.
     fn with_thousands(self, text: &str) -> Option<Self> {
-        let next = |so_far: Self| so_far.with_group(text, skip(text, so_far.end, 1, is_space), 3);
+        let next =
+            |so_far: Self| so_far.with_group(text, skip_chars(text, so_far.end, 1, is_space), 3);
         Some(Self { is_ambiguous: true, ..next(next(next(self)?)?)? })
     }
 
     /// Reads the rest of `1.98001011234E+11`, if no digit was rounded away.
     fn with_exponent(self, bytes: &[u8]) -> Option<Self> {
-        bytes.get(self.end).filter(|point| matches!(point, b'.' | b','))?;
+        if !matches!(bytes.get(self.end), Some(b'.' | b',')) {
+            return None;
+        }
         let fraction = Digits::at(bytes, self.end + 1);
-        let mut at = self.end + 1 + fraction.count;
-        bytes.get(at).filter(|letter| letter.eq_ignore_ascii_case(&b'e'))?;
-        at += 1 + usize::from(bytes.get(at + 1) == Some(&b'+'));
-        let exponent = Digits::at(bytes, at);
-        let places = usize::try_from(exponent.value).ok().filter(|n| [8, 9, 11].contains(n))?;
+        let mut position = self.end + 1 + fraction.count;
+        if !matches!(bytes.get(position), Some(b'e' | b'E')) {
+            return None;
+        }
+        position += 1 + usize::from(bytes.get(position + 1) == Some(&b'+'));
+        let exponent = Digits::at(bytes, position);
+        let decimal_places =
+            usize::try_from(exponent.value).ok().filter(|n| [8, 9, 11].contains(n))?;
         // Trailing zeros are not written.
-        let zeros = places.checked_sub(fraction.count).filter(|zeros| *zeros <= 1)?;
+        let zeros = decimal_places.checked_sub(fraction.count).filter(|zeros| *zeros <= 1)?;
         let digits = self.digits.then(fraction).then(Digits { value: 0, count: zeros });
-        Some(Self { digits, end: at + exponent.count, ..self })
+        Some(Self { digits, end: position + exponent.count, ..self })
     }
 
     /// Interprets the digits, unless their surroundings make them part of something else.
     fn candidate(self, bytes: &[u8], start: usize) -> Option<Candidate> {
         let before = bytes.get(..start)?;
-        let after = from(bytes, self.end);
+        let after = bytes_from(bytes, self.end);
         let Digits { mut value, mut count } = self.digits;
         let mut spelling = self.separated.unwrap_or(match count {
             12 => Spelling::Twelve,
@@ -332,11 +345,13 @@ fn is_fragment(before: &[u8], after: &[u8], spelling: Spelling) -> bool {
 
     let is_hex = |bytes: &[u8]| bytes.iter().all(u8::is_ascii_hexdigit);
     let is_uuid_group = |group: &[u8]| matches!(group, [b'-', hex @ .., b'-'] if is_hex(hex));
-    let is_uuid = before.last_chunk::<6>().is_some_and(|group| is_uuid_group(group))
-        && before.len().checked_sub(11).and_then(|at| before.get(at)) == Some(&b'-')
-        || after.first_chunk::<6>().is_some_and(|group| is_uuid_group(group))
-            && after.get(10) == Some(&b'-');
-    if is_uuid {
+    let ends_uuid = before.last_chunk::<6>().is_some_and(|group| is_uuid_group(group))
+        && before.len().checked_sub(11).and_then(|at| before.get(at)) == Some(&b'-');
+    let begins_uuid = || {
+        after.first_chunk::<6>().is_some_and(|group| is_uuid_group(group))
+            && after.get(10) == Some(&b'-')
+    };
+    if ends_uuid || begins_uuid() {
         return true;
     }
 
@@ -362,10 +377,8 @@ fn is_fragment(before: &[u8], after: &[u8], spelling: Spelling) -> bool {
         _ => false,
     };
 
-    is_fraction
-        || has_fraction
-        || (!before.ends_with(b"%20") && has_digit(&mut before.iter().rev()))
-        || has_digit(&mut after.iter())
+    let has_digit_before = || !before.ends_with(b"%20") && has_digit(&mut before.iter().rev());
+    is_fraction || has_fraction || has_digit_before() || has_digit(&mut after.iter())
 }
 
 fn touches_letters(before: &[u8], after: &[u8]) -> bool {

@@ -46,24 +46,24 @@ impl Lines {
         let delimiter = self.delimiter;
         let headings = &mut self.headings;
         let mut finder = Finder::new(bytes, [b'\n', b'\r', b'"', delimiter]);
-        let mut start = 0;
+        let mut cell_start = 0;
         let (mut row, mut index, offset) = self.next;
         let mut is_quoted = false;
-        let mut next = 0;
+        let mut search_from = 0;
 
-        while next < bytes.len() + usize::from(is_last) {
-            let at = finder.next_from(next);
-            let byte = bytes.get(at).copied().unwrap_or(b'\n');
-            next = at + 1;
+        while search_from < bytes.len() + usize::from(is_last) {
+            let mark_position = finder.next_from(search_from);
+            let byte = bytes.get(mark_position).copied().unwrap_or(b'\n');
+            search_from = mark_position + 1;
             is_quoted ^= byte == b'"';
             let is_line_end = byte == b'\n' || byte == b'\r';
             if !is_line_end && (byte != delimiter || is_quoted) {
                 continue;
             }
 
-            let cell = text.get(start..at).unwrap_or_default();
+            let cell = text.get(cell_start..mark_position).unwrap_or_default();
             // A line of prose can be wrapped at the dash of a number.
-            if is_line_end && at < bytes.len() && ends_inside_number(cell) {
+            if is_line_end && mark_position < bytes.len() && ends_inside_number(cell) {
                 continue;
             }
 
@@ -71,7 +71,11 @@ impl Lines {
                 .get(index)
                 .map_or(("", Sieve::UNLABELLED), |(name, sieve)| (name.as_str(), *sieve));
             if sieve.passes(cell) {
-                tally.add_sifted(cell, Field { name, index, is_technical: false }, offset + start);
+                tally.add_sifted(
+                    cell,
+                    Field { name, index, is_technical: false },
+                    offset + cell_start,
+                );
             }
             if row < HEAD_ROWS && index < COLUMNS_MAX && name.is_empty() && is_heading(cell) {
                 headings.resize(headings.len().max(index + 1), (String::new(), Sieve::UNLABELLED));
@@ -80,7 +84,7 @@ impl Lines {
                 }
             }
 
-            start = next;
+            cell_start = search_from;
             if is_line_end {
                 row += 1;
                 index = 0;
@@ -90,8 +94,8 @@ impl Lines {
             }
         }
 
-        self.next = (row, index, offset + start);
-        start
+        self.next = (row, index, offset + cell_start);
+        cell_start
     }
 }
 

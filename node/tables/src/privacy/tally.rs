@@ -304,8 +304,8 @@ fn ends_inside_url(before: &[u8]) -> bool {
     /// Besides ASCII punctuation, these begin the typographic spaces, dashes and quotation marks.
     const URL_ENDS: &[u8] = b"\"'<>()[]{}|,;\\\xc2\xe2";
 
-    let near = before.get(before.len().saturating_sub(URL_BYTES_MAX)..).unwrap_or_default();
-    let mut words = near.rsplit(|byte| *byte <= b' ' || URL_ENDS.contains(byte));
+    let preceding = before.get(before.len().saturating_sub(URL_BYTES_MAX)..).unwrap_or_default();
+    let mut words = preceding.rsplit(|byte| *byte <= b' ' || URL_ENDS.contains(byte));
     let word = words.next().unwrap_or_default();
     word.starts_with(b"www.") || word.windows(3).any(|marks| marks == b"://")
 }
@@ -387,35 +387,36 @@ impl Group {
 
     /// Returns whether these are organisation numbers, among which a valid one is a person's.
     fn has_sole_traders(&self) -> bool {
-        let are_references =
+        let look_like_references =
             self.checked_others * 4 > self.valid && self.checked_others * 50 > self.organisations;
         let are_organisations =
-            self.has_plain && self.organisations * 2 >= self.total && !are_references;
+            self.has_plain && self.organisations * 2 >= self.total && !look_like_references;
         // Random numbers in the same column bring nine near misses for each valid number.
         (are_organisations || self.has_organisation_label) && self.near_misses <= self.valid * 3
     }
 
     /// Returns whether the group is too small for random numbers to explain its valid ones.
     fn stands_out(&self, spelling: Spelling) -> bool {
-        let century = if spelling == Spelling::Twelve { CENTURY_CHANCE } else { 1.0 };
-        let chance = century * DATE_CHANCE * CHECK_DIGIT_CHANCE;
-        let is_small = f64::from(self.total) * chance < SINGLE_SIGNIFICANCE;
+        let century_chance = if spelling == Spelling::Twelve { CENTURY_CHANCE } else { 1.0 };
+        let chance = century_chance * DATE_CHANCE * CHECK_DIGIT_CHANCE;
+        let is_small_group = f64::from(self.total) * chance < SINGLE_SIGNIFICANCE;
         let are_references = self.checked_others > self.valid;
         self.has_plain
             && self.near_misses <= self.valid
             && !are_references
-            && (is_small || binomial_tail(self.valid, self.total, chance) < SIGNIFICANCE)
+            && (is_small_group || binomial_tail(self.valid, self.total, chance) < SIGNIFICANCE)
     }
 
     /// Returns whether too many numbers with a valid date also have a correct check digit.
     fn exceeds_chance(&self) -> bool {
-        let level = if self.has_plain { SIGNIFICANCE } else { AMBIGUOUS_SIGNIFICANCE };
-        let dated = self.valid + self.near_misses;
+        let significance = if self.has_plain { SIGNIFICANCE } else { AMBIGUOUS_SIGNIFICANCE };
+        let with_valid_date = self.valid + self.near_misses;
         // Where all numbers have check digits, only the dates are evidence.
         let all_have_check_digits = self.checked_others * 2 > self.others;
-        let checked = self.valid + self.checked_others + self.organisations;
-        binomial_tail(self.valid, dated, CHECK_DIGIT_CHANCE) < level
-            && (!all_have_check_digits || binomial_tail(self.valid, checked, DATE_CHANCE) < level)
+        let with_valid_check_digit = self.valid + self.checked_others + self.organisations;
+        binomial_tail(self.valid, with_valid_date, CHECK_DIGIT_CHANCE) < significance
+            && (!all_have_check_digits
+                || binomial_tail(self.valid, with_valid_check_digit, DATE_CHANCE) < significance)
     }
 
     /// Returns whether a block of valid numbers stands among many others.
@@ -434,12 +435,13 @@ fn binomial_tail(successes: u32, trials: u32, chance: f64) -> f64 {
     if k <= n * chance {
         return 1.0;
     }
-    let ratio = |i: u32| (n - f64::from(i)) / f64::from(i + 1);
-    let ways: f64 = (0..successes).map(|i| ratio(i).ln()).sum();
-    let mut term = (ways + k * chance.ln() + (n - k) * (1.0 - chance).ln()).exp();
+    let coefficient_ratio = |i: u32| (n - f64::from(i)) / f64::from(i + 1);
+    let ln_binomial_coefficient: f64 = (0..successes).map(|i| coefficient_ratio(i).ln()).sum();
+    let mut term =
+        (ln_binomial_coefficient + k * chance.ln() + (n - k) * (1.0 - chance).ln()).exp();
     let mut sum = term;
     for i in successes..trials {
-        term *= ratio(i) * chance / (1.0 - chance);
+        term *= coefficient_ratio(i) * chance / (1.0 - chance);
         sum += term;
     }
     sum

@@ -64,12 +64,12 @@ pub(super) fn search(
     let part = SearchedFile { name, place, depth: 0, has_cells: true, package: None };
     if is_text_searched {
         if is_gzip {
-            walk.gzip_header(input.whole(), &part);
+            walk.search_gzip_header(input.whole(), &part);
         }
     } else if input.is_streamed() && is_parquet(&input.ends()) {
-        walk.parquet(input, &part);
-    } else if walk.pieces(input, &part).is_none() {
-        walk.file(input.whole(), &part);
+        walk.search_parquet(input, &part);
+    } else if walk.search_in_pieces(input, &part).is_none() {
+        walk.search_file(input.whole(), &part);
     }
     walk.log
 }
@@ -126,7 +126,7 @@ impl<'a> Walk<'a> {
     }
 
     /// Counts a part. Returns false, and reports it once, when there are too many.
-    fn admit(&mut self) -> bool {
+    fn admit_member(&mut self) -> bool {
         self.parts += 1;
         if self.parts == PRIVACY_PARTS_MAX + 1 {
             self.log.add_gap(&Place::default(), Gap::TooManyFiles);
@@ -134,67 +134,69 @@ impl<'a> Walk<'a> {
         self.parts <= PRIVACY_PARTS_MAX
     }
 
-    fn file(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
-        let container: Option<fn(&mut Self, &[u8], &SearchedFile<'_>)> = match bytes {
+    fn search_file(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
+        let search_container: Option<fn(&mut Self, &[u8], &SearchedFile<'_>)> = match bytes {
             // The second signature is that of an empty zip archive.
-            [b'P', b'K', 3, 4, ..] | [b'P', b'K', 5, 6, ..] => Some(Self::zip),
-            [0x1f, 0x8b, ..] => Some(Self::gzip),
-            [0xd0, 0xcf, 0x11, 0xe0, ..] => Some(Self::compound_file),
-            _ if tar::is_tar(bytes) => Some(Self::tar),
+            [b'P', b'K', 3, 4, ..] | [b'P', b'K', 5, 6, ..] => Some(Self::search_zip),
+            [0x1f, 0x8b, ..] => Some(Self::search_gzip),
+            [0xd0, 0xcf, 0x11, 0xe0, ..] => Some(Self::search_compound_file),
+            _ if tar::is_tar(bytes) => Some(Self::search_tar),
             _ if is_parquet(bytes) => {
-                return self.parquet(&bytes.into(), part);
+                return self.search_parquet(&bytes.into(), part);
             }
-            _ if bytes.starts_with(database::SIGNATURE) => return self.geopackage(bytes, part),
-            _ if is_geometry(bytes, part.name) => return self.strings(bytes, part),
+            _ if bytes.starts_with(database::SIGNATURE) => {
+                return self.search_geopackage(bytes, part);
+            }
+            _ if is_geometry(bytes, part.name) => return self.search_binary_strings(bytes, part),
             _ => None,
         };
 
-        if container.is_none()
+        if search_container.is_none()
             && let Some(file) = DbaseFile::parse(bytes)
         {
-            return self.dbase(&file, part);
+            return self.search_dbase(&file, part);
         }
 
-        match container {
+        match search_container {
             Some(_) if part.depth >= PRIVACY_DEPTH_MAX => {
                 self.log.add_gap(&part.place, Gap::TooDeep);
             }
-            Some(open) => open(self, bytes, part),
+            Some(search_members) => search_members(self, bytes, part),
             None if OPAQUE.iter().any(|signature| bytes.starts_with(signature)) => {
-                self.unknown(bytes, part);
+                self.search_unknown_format(bytes, part);
             }
             None => match text::decode(bytes).filter(|decoded| is_readable(&decoded.text)) {
-                Some(decoded) => self.text(&decoded.text, part),
+                Some(decoded) => self.search_text(&decoded.text, part),
                 None if part.has_checkable_name() && !part.is_housekeeping() => {
-                    self.strings(bytes, part);
+                    self.search_binary_strings(bytes, part);
                     self.log.add_gap(&part.place, Gap::Damaged);
                 }
-                None => self.unknown(bytes, part),
+                None => self.search_unknown_format(bytes, part),
             },
         }
     }
 
-    fn unknown(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
-        self.strings(bytes, part);
+    fn search_unknown_format(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
+        self.search_binary_strings(bytes, part);
         if !part.is_housekeeping() {
             self.log.add_unsupported(&part.place);
         }
     }
 
-    fn strings(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
+    fn search_binary_strings(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
         let mut tally = self.tally(part);
         binary::search(bytes, Field { is_technical: true, ..Field::default() }, &mut tally);
         self.log.add_numbers(&part.place, tally.finish(), None);
     }
 
-    fn text(&mut self, text: &str, part: &SearchedFile<'_>) {
+    fn search_text(&mut self, text: &str, part: &SearchedFile<'_>) {
         let mut tally = self.tally(part);
         let start = text.trim_start();
         let is_encoded = is_encoded(start);
         if is_markup(start) {
             let head = beginning(start, 1_000).to_ascii_lowercase();
-            let is_html = ["<html", "<!doctype html", "<body", "<table", "<div", "<p>"];
-            let is_html = is_html.iter().any(|tag| head.contains(tag));
+            let html_tags = ["<html", "<!doctype html", "<body", "<table", "<div", "<p>"];
+            let is_html = html_tags.iter().any(|tag| head.contains(tag));
             let dialect =
                 part.package.unwrap_or(if is_html { Dialect::Html } else { Dialect::Xml });
             markup::search(text, dialect, &mut tally);
@@ -212,27 +214,29 @@ impl<'a> Walk<'a> {
     }
 
     /// Searches a large file of delimited text. Returns `None` if it must be searched whole.
-    fn pieces(&mut self, input: &Input<'_>, part: &SearchedFile<'_>) -> Option<()> {
-        let mut pieces = input.pieces(None).filter(|it| is_readable(&it.text))?;
+    fn search_in_pieces(&mut self, input: &Input<'_>, part: &SearchedFile<'_>) -> Option<()> {
+        let mut pieces = input.pieces(None).filter(|first_piece| is_readable(&first_piece.text))?;
         let mut tally = self.tally(part);
         let mut lines = lines::Lines::new(&pieces.text);
         let mut is_encoded = is_encoded(pieces.text.trim_start());
         loop {
-            let used = lines.search(&pieces.text, pieces.is_last(), &mut tally);
+            let searched_bytes = lines.search(&pieces.text, pieces.is_last(), &mut tally);
             is_encoded |= has_base64(&pieces.text);
             if pieces.is_last() {
                 break;
             }
-            pieces.advance(used)?;
+            pieces.advance(searched_bytes)?;
         }
-        self.log.add_numbers_at(&part.place, tally.finish(), |at| input.pieces(None)?.line_at(at));
+        self.log.add_numbers_at(&part.place, tally.finish(), |offset| {
+            input.pieces(None)?.line_at(offset)
+        });
         if is_encoded {
             self.log.add_unsupported(&part.place);
         }
         Some(())
     }
 
-    fn dbase(&mut self, file: &DbaseFile<'_>, part: &SearchedFile<'_>) {
+    fn search_dbase(&mut self, file: &DbaseFile<'_>, part: &SearchedFile<'_>) {
         let mut tally = self.tally(part);
         file.search(&mut tally);
         self.log.add_numbers(&part.place, tally.finish(), None);
@@ -242,15 +246,15 @@ impl<'a> Walk<'a> {
     }
 
     /// Searches the cells of a Parquet file, which are compressed, and the text in its footer.
-    fn parquet(&mut self, input: &Input<'_>, part: &SearchedFile<'_>) {
-        let own;
+    fn search_parquet(&mut self, input: &Input<'_>, part: &SearchedFile<'_>) {
+        let reread_tables;
         let tables = if part.depth == 0 && !self.tables.is_empty() {
             self.tables
         } else {
-            own = read(input.whole(), Hint::default()).unwrap_or_default();
-            &own
+            reread_tables = read(input.whole(), Hint::default()).unwrap_or_default();
+            &reread_tables
         };
-        let [table] = tables else { return self.unknown(input.whole(), part) };
+        let [table] = tables else { return self.search_unknown_format(input.whole(), part) };
 
         let mut tally = self.tally(part);
         for (index, column) in table.columns().iter().enumerate() {
@@ -259,9 +263,10 @@ impl<'a> Walk<'a> {
         }
 
         // The file ends with the footer, its length in four bytes, and the signature.
-        let end = input.length.saturating_sub(8);
-        let start = end.saturating_sub(place::<4>(&input.ends(), 8).unwrap_or(end));
-        let footer = &input.part(start..end).unwrap_or_default();
+        let footer_end = input.length.saturating_sub(8);
+        let footer_start =
+            footer_end.saturating_sub(place::<4>(&input.ends(), 8).unwrap_or(footer_end));
+        let footer = &input.part(footer_start..footer_end).unwrap_or_default();
         binary::search(footer, Field { is_technical: true, ..Field::default() }, &mut tally);
         self.log.add_numbers(&part.place, tally.finish(), None);
 
@@ -275,10 +280,10 @@ impl<'a> Walk<'a> {
         }
     }
 
-    fn geopackage(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
+    fn search_geopackage(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
         let mut tally = self.tally(part);
         let Some(outcome) = sqlite::search(bytes, &mut tally) else {
-            return self.unknown(bytes, part);
+            return self.search_unknown_format(bytes, part);
         };
         self.log.add_numbers(&part.place, tally.finish(), None);
         if outcome.has_deleted_rows {
@@ -293,18 +298,18 @@ impl<'a> Walk<'a> {
     }
 
     /// Searches bytes that were unpacked, even if unpacking stopped early.
-    fn unpacked(&mut self, (bytes, is_whole): (Vec<u8>, bool), part: &SearchedFile<'_>) {
+    fn search_unpacked(&mut self, (bytes, is_whole): (Vec<u8>, bool), part: &SearchedFile<'_>) {
         if !is_whole {
             let gap = if self.room.is_used_up() { Gap::TooLarge } else { Gap::Damaged };
             self.log.add_gap(&part.place, gap);
         }
         // A character that was cut in two would make all the text look like another encoding.
         let end = if is_whole { None } else { bytes.iter().rposition(u8::is_ascii) };
-        self.file(end.and_then(|end| bytes.get(..=end)).unwrap_or(&bytes), part);
+        self.search_file(end.and_then(|end| bytes.get(..=end)).unwrap_or(&bytes), part);
     }
 
     /// Searches the original file name and the comment that a gzip file's header may hold.
-    fn gzip_header(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
+    fn search_gzip_header(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
         let decoder = GzDecoder::new(bytes);
         let header = decoder.header().map(|header| [header.filename(), header.comment()]);
         let mut names = self.tally(part);
@@ -314,16 +319,16 @@ impl<'a> Walk<'a> {
         self.log.add_numbers(&part.place.names(), names.finish(), None);
     }
 
-    fn gzip(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
-        self.gzip_header(bytes, part);
+    fn search_gzip(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
+        self.search_gzip_header(bytes, part);
 
         // The content is named like the file without its last extension, such as `.gz`.
         let name = part.name.rsplit_once('.').map_or("", |(stem, _)| stem);
         let inner = SearchedFile { name, depth: part.depth + 1, ..part.clone() };
-        self.unpacked(self.room.salvage_gzip(bytes), &inner);
+        self.search_unpacked(self.room.salvage_gzip(bytes), &inner);
     }
 
-    fn zip(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
+    fn search_zip(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
         let Some(zip) = Zip::open(bytes, self.room) else {
             return self.log.add_gap(&part.place, Gap::Damaged);
         };
@@ -347,10 +352,10 @@ impl<'a> Walk<'a> {
         self.log.add_numbers(&part.place.names(), names.finish(), None);
 
         for name in zip.names().filter(|name| !zip.is_locked(name)) {
-            if !self.admit() {
+            if !self.admit_member() {
                 return;
             }
-            self.member(&zip, &part.member(name, package));
+            self.search_zip_member(&zip, &part.member(name, package));
             if self.room.is_used_up() {
                 return self.log.add_gap(&part.place, Gap::TooLarge);
             }
@@ -358,7 +363,7 @@ impl<'a> Walk<'a> {
     }
 
     /// Searches a member of a zip file. A sheet is searched while it is unpacked.
-    fn member(&mut self, zip: &Zip<'_>, part: &SearchedFile<'_>) {
+    fn search_zip_member(&mut self, zip: &Zip<'_>, part: &SearchedFile<'_>) {
         if let Some(dialect) = part.package
             && is_sheet(part.name)
             && zip.open_file(part.name).is_ok_and(sheet::is_narrow_markup)
@@ -380,20 +385,20 @@ impl<'a> Walk<'a> {
         if is_encrypted {
             self.log.add_gap(&part.place, Gap::Locked);
         }
-        self.unpacked(unpacked, part);
+        self.search_unpacked(unpacked, part);
     }
 
-    fn tar(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
+    fn search_tar(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
         let mut names = Tally::after(self.cells, false);
         for member in tar::members(bytes) {
             match member {
-                _ if !self.admit() => break,
+                _ if !self.admit_member() => break,
                 Some(member) if member.is_file => {
                     // The rest of the header has octal numbers, and the folder of a long name.
                     names.add(&member.name, Field::default(), 0);
                     let rest = member.header.get(157..).unwrap_or_default();
                     binary::search(rest, Field::default(), &mut names);
-                    self.file(member.content, &part.member(&member.name, None));
+                    self.search_file(member.content, &part.member(&member.name, None));
                 }
                 Some(member) => binary::search(member.content, Field::default(), &mut names),
                 None => self.log.add_gap(&part.place, Gap::Damaged),
@@ -403,7 +408,7 @@ impl<'a> Walk<'a> {
     }
 
     /// Searches an xls file, or another file of Office before 2007.
-    fn compound_file(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
+    fn search_compound_file(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
         let mut tally = self.tally(part);
         let mut is_understood = true;
         xls::visit(bytes, &mut |content| match content {
@@ -411,8 +416,8 @@ impl<'a> Walk<'a> {
                 tally.add(text, Field { index: column + 1, ..Field::default() }, 0);
             }
             Content::Bytes(bytes) => binary::search(bytes, Field::default(), &mut tally),
-            Content::Embedded { name, bytes } if self.admit() => {
-                self.file(bytes, &part.member(name, Some(Dialect::Xml)));
+            Content::Embedded { name, bytes } if self.admit_member() => {
+                self.search_file(bytes, &part.member(name, Some(Dialect::Xml)));
             }
             Content::Embedded { .. } => {}
             Content::Unknown(bytes) => {

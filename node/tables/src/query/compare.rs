@@ -26,15 +26,16 @@ use crate::text::sentence::{Refusal, excerpt, say, sentence, trim};
 pub(super) fn mark_equal<'a>(
     cells: Cells<'_>,
     operands: impl IntoIterator<Item = &'a str>,
-    wanted: &mut Bits,
+    matching_codes: &mut Bits,
 ) -> Result<(), Unanswerable> {
     let column = cells.column;
-    let texts: HashSet<&str, RandomState> = operands.into_iter().map(str::trim).collect();
-    reject_ambiguous(cells, texts.iter().copied())?;
+    let trimmed_operands: HashSet<&str, RandomState> =
+        operands.into_iter().map(str::trim).collect();
+    reject_ambiguous(cells, trimmed_operands.iter().copied())?;
 
     let mut periods = BTreeSet::new();
     let mut ranges = BTreeSet::new();
-    for text in &texts {
+    for text in &trimmed_operands {
         if let Some(period) = period(column, text) {
             periods.insert(period);
         } else if let Some(range) = possibly_equal(cells, text) {
@@ -43,18 +44,18 @@ pub(super) fn mark_equal<'a>(
     }
 
     for period in periods {
-        mark_dates(cells, period.start..period.start + period.length, period, wanted);
+        mark_dates(cells, period.start..period.start + period.length, period, matching_codes);
     }
 
     // A range of ranked values matches as a whole. All other values are compared as text.
     let unranked = (column.ranked, cells.len());
     for (start, end) in ranges.into_iter().chain([unranked]) {
         if column.kind.has_ranks() && start < column.ranked {
-            wanted.insert_range(start..end);
+            matching_codes.insert_range(start..end);
         } else {
             cells.each(start..end, |code, text| {
-                if texts.contains(trim(text)) {
-                    wanted.insert(code);
+                if trimmed_operands.contains(trim(text)) {
+                    matching_codes.insert(code);
                 }
             });
         }
@@ -116,10 +117,10 @@ pub(super) fn mark_ordered(
     reject_ambiguous(cells, [operand.trim()])?;
     if let Some(period) = period(column, operand) {
         let equal = period.start..period.start + period.length;
-        mark_dates(cells, side(comparison, equal, i64::MIN..i64::MAX), period, wanted);
+        mark_dates(cells, accepted_range(comparison, equal, i64::MIN..i64::MAX), period, wanted);
     } else if column.is_unsorted {
         // As a number, `Less` is -1, `Equal` is 0 and `Greater` is 1.
-        let accepted = side(comparison, 0..1, -1..2);
+        let accepted = accepted_range(comparison, 0..1, -1..2);
         cells.each(0..column.ranked, |code, text| {
             if accepted.contains(&(column.collate(text, operand) as i8)) {
                 wanted.insert(code);
@@ -127,7 +128,7 @@ pub(super) fn mark_ordered(
         });
     } else {
         let equal = equal_range(cells, operand).ok_or_else(|| incomparable(cells, operand))?;
-        wanted.insert_range(side(comparison, equal, 0..column.ranked));
+        wanted.insert_range(accepted_range(comparison, equal, 0..column.ranked));
     }
     Ok(())
 }
@@ -145,8 +146,9 @@ fn reject_ambiguous<'a>(
 
     let has_point = |text: &&str| number::without_unit(text, column.unit()).contains('.');
     let readings = |text: &'a str| {
-        let read = |decimal_comma| column.parse(text, Writing { decimal_comma, ..column.writing });
-        Some((text, (read(true)?, read(false)?)))
+        let parse_with =
+            |decimal_comma| column.parse(text, Writing { decimal_comma, ..column.writing });
+        Some((text, (parse_with(true)?, parse_with(false)?)))
     };
     let mut ambiguous: BTreeMap<_, _> =
         operands.into_iter().filter(has_point).filter_map(readings).collect();
@@ -190,7 +192,7 @@ pub(crate) fn has_type_of(column: &Column, operand: &str) -> bool {
 }
 
 /// Returns the part of `all` that a comparison selects, given the part that is equal.
-fn side<T>(comparison: Comparison, equal: Range<T>, all: Range<T>) -> Range<T> {
+fn accepted_range<T>(comparison: Comparison, equal: Range<T>, all: Range<T>) -> Range<T> {
     match comparison {
         Comparison::Greater => equal.start..all.end,
         Comparison::StrictlyGreater => equal.end..all.end,
@@ -232,7 +234,7 @@ fn mark_dates(cells: Cells<'_>, bounds: Range<i64>, period: Span, wanted: &mut B
 
     let column = cells.column;
     let span = |text: &str| date::span(text, column.writing.month_first);
-    let first_from = |moment: i64| {
+    let first_code_from = |moment: i64| {
         first_where(column.ranked, |code| {
             span(&cells.text(code)).is_some_and(|cell| cell.start - cell.offset >= moment)
         })
@@ -243,15 +245,15 @@ fn mark_dates(cells: Cells<'_>, bounds: Range<i64>, period: Span, wanted: &mut B
         bounds.end.saturating_sub(MARGIN),
         bounds.end.saturating_add(MARGIN),
     ]
-    .map(first_from);
+    .map(first_code_from);
 
     // The dates between the margins are within the bounds. Those in the margins are tested singly.
     wanted.insert_range(start..end);
     for margin in [before..start, start.max(end)..after] {
         cells.each(margin, |code, text| {
             let is_within = span(text).is_some_and(|cell| {
-                let by_thursday = cell.length == WEEK && period.length > WEEK;
-                bounds.contains(&(cell.start + if by_thursday { 3 * DAY } else { 0 }))
+                let counts_by_thursday = cell.length == WEEK && period.length > WEEK;
+                bounds.contains(&(cell.start + if counts_by_thursday { 3 * DAY } else { 0 }))
             });
             if is_within {
                 wanted.insert(code);
@@ -265,7 +267,9 @@ fn mark_dates(cells: Cells<'_>, bounds: Range<i64>, period: Span, wanted: &mut B
 fn equal_range(cells: Cells<'_>, operand: &str) -> Option<Range<u32>> {
     let column = cells.column;
     if !column.kind.has_ranks() {
-        return Some(range_by(0..column.ranked, |code| column.collate(&cells.text(code), operand)));
+        return Some(binary_search_range(0..column.ranked, |code| {
+            column.collate(&cells.text(code), operand)
+        }));
     }
 
     let read_with = |decimal_comma| {
@@ -273,30 +277,34 @@ fn equal_range(cells: Cells<'_>, operand: &str) -> Option<Range<u32>> {
         let rank = column.parse(operand, writing)?;
         let compare =
             |code| cells.number(code).map_or(Ordering::Less, |number| number.total_cmp(&rank));
-        let rounded = range_by(0..column.ranked, compare);
+        let equal_as_floats = binary_search_range(0..column.ranked, compare);
         if column.kind != Kind::Number {
-            return Some(rounded);
+            return Some(equal_as_floats);
         }
         let number = column.exact(operand, writing);
         let compare = |code| column.exact(&cells.text(code), column.writing).cmp(&number);
-        let exact = range_by(rounded.clone(), compare);
+        let exactly_equal = binary_search_range(equal_as_floats.clone(), compare);
         // A program that has read 0.10000000000000001 as a float writes it as 0.1.
-        Some(if exact.is_empty() && number == Exact::of_float(rank) { rounded } else { exact })
+        Some(if exactly_equal.is_empty() && number == Exact::of_float(rank) {
+            equal_as_floats
+        } else {
+            exactly_equal
+        })
     };
 
     let in_column_notation = read_with(column.writing.decimal_comma);
     // Programs write a decimal point whatever the column has, but a cell is equal to its own text.
     if column.writing.decimal_comma && operand.contains('.') {
-        let is_cell =
+        let has_same_text =
             |mut codes: Range<u32>| codes.any(|code| cells.text(code).trim() == operand.trim());
-        if !in_column_notation.clone().is_some_and(is_cell) {
+        if !in_column_notation.clone().is_some_and(has_same_text) {
             return read_with(false).or(in_column_notation);
         }
     }
     in_column_notation.or_else(|| read_with(!column.writing.decimal_comma))
 }
 
-fn range_by(codes: Range<u32>, compare: impl Fn(u32) -> Ordering) -> Range<u32> {
+fn binary_search_range(codes: Range<u32>, compare: impl Fn(u32) -> Ordering) -> Range<u32> {
     let first = |holds: fn(Ordering) -> bool| {
         codes.start + first_where(codes.end - codes.start, |at| holds(compare(codes.start + at)))
     };

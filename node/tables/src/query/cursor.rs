@@ -101,7 +101,7 @@ impl Cursor {
 
         let mut warnings = request.warnings.clone();
         warnings.extend(scan.filter_warnings(&row_query, matching_rows)?);
-        let mut about_table = Use::of_request(scan, request, &rows).warnings(scan);
+        let mut warnings_about_table = Use::of_request(scan, request, &rows).warnings(scan);
 
         let mut totals = Vec::new();
         let (source, mut selection, fields);
@@ -118,7 +118,7 @@ impl Cursor {
             let Grouped { table, fields: group_fields, cautions, totals: grand_totals } = grouped;
 
             if cautions.iter().any(|warning| warning.is(WarningCode::IncludesTotals)) {
-                about_table.retain(|warning| !warning.is(WarningCode::TotalRow));
+                warnings_about_table.retain(|warning| !warning.is(WarningCode::TotalRow));
             }
             warnings.extend(cautions);
             totals = grand_totals;
@@ -136,8 +136,10 @@ impl Cursor {
         }
         totals.retain(|(total, _)| fields.iter().any(|field: &Field| field.key() == total.key()));
 
-        let table_warnings = about_table.iter().filter(|warning| !warning.is_note()).count();
-        let (notes, warnings) = about_table.into_iter().chain(warnings).partition(Warning::is_note);
+        let table_warnings =
+            warnings_about_table.iter().filter(|warning| !warning.is_note()).count();
+        let (notes, warnings) =
+            warnings_about_table.into_iter().chain(warnings).partition(Warning::is_note);
         Ok(Self {
             source,
             selection,
@@ -257,18 +259,18 @@ impl Cursor {
 
     /// Reads the next rows: at least one, and otherwise at most [`BATCH_BYTES`] of text.
     pub fn next_batch(&mut self) -> Result<Option<Batch>, QueryError> {
-        let mut count = self.remaining().min(self.selection.batch_rows);
-        if count == 0 {
+        let mut row_count = self.remaining().min(self.selection.batch_rows);
+        if row_count == 0 {
             return Ok(None);
         }
 
         let scan = self.source.scan();
         let selection = &mut self.selection;
         let batch = loop {
-            let bytes_max = if count > 1 { BATCH_BYTES } else { CELL_BYTES_MAX };
-            match selection.take(&scan, count, bytes_max) {
+            let bytes_max = if row_count > 1 { BATCH_BYTES } else { CELL_BYTES_MAX };
+            match selection.take(&scan, row_count, bytes_max) {
                 Ok(batch) => break Some(batch),
-                Err(fitting) if count > 1 => count = fitting.max(1),
+                Err(fitting_rows) if row_count > 1 => row_count = fitting_rows.max(1),
                 Err(_) => {
                     scan.fail(io::ErrorKind::FileTooLarge);
                     break None;
@@ -277,7 +279,8 @@ impl Cursor {
         };
 
         // A batch that had to shrink grows back by an eighth at a time.
-        selection.batch_rows = (count + count / 8 + 1).min(batch_rows(selection.columns.len()));
+        selection.batch_rows =
+            (row_count + row_count / 8 + 1).min(batch_rows(selection.columns.len()));
         scan.finish(Ok(batch))
     }
 
@@ -285,7 +288,9 @@ impl Cursor {
     /// more than `bytes_max`, or if there are more cells than one for each 16 of those bytes.
     pub fn into_batch(mut self, bytes_max: usize) -> Result<Option<Batch>, QueryError> {
         let count = self.remaining();
-        if count.saturating_mul(self.fields.len().max(2)) > (bytes_max / 16).max(BATCH_CELLS) {
+        let cells = count.saturating_mul(self.fields.len().max(2));
+        let cells_max = (bytes_max / 16).max(BATCH_CELLS);
+        if cells > cells_max {
             return Ok(None);
         }
         let scan = self.source.scan();
@@ -372,22 +377,22 @@ impl Selection {
     fn find_more(&mut self, scan: &Scan<'_>, wanted: usize) {
         let Some(order) = &self.order else {
             // Without an order, `least` is a row number. With one, it is a sort key.
-            let first =
+            let first_row =
                 self.least.map_or_else(|| self.rows.nth(self.position), |row| row.try_into().ok());
-            self.found.extend(self.rows.iter_from(first.unwrap_or(u32::MAX)).take(wanted));
+            self.found.extend(self.rows.iter_from(first_row.unwrap_or(u32::MAX)).take(wanted));
             self.least = self.found.last().map(|row| u128::from(*row) + 1);
             return;
         };
 
-        let count = (self.end - self.position - self.found.len()).min(WINDOW);
-        let (least, skipped) = match self.least {
+        let window_rows = (self.end - self.position - self.found.len()).min(WINDOW);
+        let (least, rows_to_skip) = match self.least {
             Some(least) => (least, 0),
             None if self.position == 0 || self.end <= WINDOW => (0, self.position),
             None => (order.nth(scan, &self.rows, self.position), 0),
         };
 
-        let keys = order.window(scan, &self.rows, least, skipped + count);
+        let keys = order.window(scan, &self.rows, least, rows_to_skip + window_rows);
         self.least = Some(keys.last().map_or(u128::MAX, |key| key.saturating_add(1)));
-        self.found.extend(keys.iter().skip(skipped).map(|key| order.row(*key)));
+        self.found.extend(keys.iter().skip(rows_to_skip).map(|key| order.row(*key)));
     }
 }

@@ -79,7 +79,7 @@ pub(crate) fn run<'s>(
 
     let groups_max = groups_max(request);
     let levels = levels(scan, request)?;
-    let mut accumulators = accumulators(scan, request)?;
+    let mut accumulators = build_accumulators(scan, request)?;
     rank_values(&mut accumulators, rows)?;
     let mut checks = Checks::new(scan, &accumulators, &levels, rows);
     let keys: Vec<_> = levels.iter().map(Level::key).collect();
@@ -96,8 +96,8 @@ pub(crate) fn run<'s>(
     });
     let numbering = numbering.ok_or_else(|| too_many_groups(groups_max))?;
 
-    let mut room = GROUP_TEXT_BYTES_MAX;
-    let (mut results, merging) = key::columns(&levels, numbering, &mut room)?;
+    let mut text_budget = GROUP_TEXT_BYTES_MAX;
+    let (mut results, merging) = key::columns(&levels, numbering, &mut text_budget)?;
     let cautions = checks.warnings(&accumulators, &merging, rows);
 
     let single_group = Merging { targets: vec![0; merging.targets.len()], groups: 1 };
@@ -105,11 +105,12 @@ pub(crate) fn run<'s>(
     for accumulator in accumulators {
         if checks.has_total(&accumulator, &levels, &cautions) {
             let (column, field) =
-                accumulator.clone().into_column(&single_group, rows.count(), &mut room)?;
+                accumulator.clone().into_column(&single_group, rows.count(), &mut text_budget)?;
             totals.push((field, column.value(0).to_owned()));
         }
         let incomplete = row_counts.as_ref().map(|all| accumulator.incomplete_sums(all, &merging));
-        let (column, mut field) = accumulator.into_column(&merging, rows.count(), &mut room)?;
+        let (column, mut field) =
+            accumulator.into_column(&merging, rows.count(), &mut text_budget)?;
         field.incomplete_sums = incomplete.unwrap_or_default();
         results.push((column, field));
     }
@@ -128,7 +129,7 @@ pub(crate) fn cautions(
     rows: &Bits,
 ) -> Result<Vec<Warning>, Unanswerable> {
     let levels = levels(scan, request)?;
-    let mut accumulators = accumulators(scan, request)?;
+    let mut accumulators = build_accumulators(scan, request)?;
     let mut checks = Checks::new(scan, &accumulators, &levels, rows);
     if checks.needs_groups()
         && let Ok(grouped) = run(scan, request, rows)
@@ -160,8 +161,9 @@ fn levels<'s>(scan: &'s Scan<'s>, request: &Request) -> Result<Vec<Level<'s>>, U
     for group in &request.groups {
         let input = Input::named(scan, &group.column)?;
         match levels.iter().find(|level| level.input.field.key() == input.field.key()) {
-            Some(same)
-                if same.period == group.period && same.ignores_case == group.ignores_case => {}
+            Some(existing)
+                if existing.period == group.period
+                    && existing.ignores_case == group.ignores_case => {}
             Some(_) => return Err(grouped_twice(input.field.key())),
             None => levels.push(Level::new(input, group)?),
         }
@@ -169,7 +171,7 @@ fn levels<'s>(scan: &'s Scan<'s>, request: &Request) -> Result<Vec<Level<'s>>, U
     Ok(levels)
 }
 
-fn accumulators<'s>(
+fn build_accumulators<'s>(
     scan: &'s Scan<'s>,
     request: &Request,
 ) -> Result<Vec<Accumulator<'s>>, Unanswerable> {
@@ -187,15 +189,15 @@ fn accumulators<'s>(
 
         let key = accumulator.aggregate.key();
         match accumulators.iter().find(|other| other.aggregate.key() == key) {
-            Some(same) if same.aggregate == accumulator.aggregate => {}
+            Some(existing) if existing.aggregate == accumulator.aggregate => {}
             Some(_) => return Err(needs_divisor(column)),
             None => accumulators.push(accumulator),
         }
     }
 
     // The aggregates that hold values share one limit equally.
-    let holders = accumulators.iter_mut().filter_map(Accumulator::room).count();
-    accumulators.iter_mut().filter_map(Accumulator::room).for_each(|room| *room /= holders);
+    let holder_count = accumulators.iter_mut().filter_map(Accumulator::room).count();
+    accumulators.iter_mut().filter_map(Accumulator::room).for_each(|room| *room /= holder_count);
     Ok(accumulators)
 }
 

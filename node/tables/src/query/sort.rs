@@ -61,24 +61,28 @@ impl Placing {
     /// Replaces each code with its place in the order.
     fn place(&self, cells: Cells<'_>, codes: &mut [u32]) {
         let ranked = cells.column.ranked;
-        let present = cells.column.odd_codes().end;
-        let all = cells.len();
+        let first_missing_code = cells.column.odd_codes().end;
+        let value_count = cells.len();
 
         self.ranking.place_all(codes);
         for code in codes {
-            let first = self.firsts.get(*code as usize).copied().unwrap_or(*code);
-            let place = if self.descends && first < ranked { ranked - 1 - first } else { first };
-            *code = match place.checked_sub(present) {
+            let first_spelling = self.firsts.get(*code as usize).copied().unwrap_or(*code);
+            let place = if self.descends && first_spelling < ranked {
+                ranked - 1 - first_spelling
+            } else {
+                first_spelling
+            };
+            *code = match place.checked_sub(first_missing_code) {
                 _ if !self.missing_first => place,
                 Some(among_missing) => among_missing,
-                None => place + (all - present),
+                None => place + (value_count - first_missing_code),
             };
         }
     }
 }
 
 /// Returns how many bits the numbers below `count` take.
-const fn bits(count: usize) -> u32 {
+const fn bits_needed(count: usize) -> u32 {
     count.saturating_sub(1).bit_width()
 }
 
@@ -91,7 +95,7 @@ impl Order {
         sort: &[SortColumn<'_>],
         ties_descend: bool,
     ) -> Result<Self, Unanswerable> {
-        let row_bits = bits(scan.rows);
+        let row_bits = bits_needed(scan.rows);
         let row_mask = if ties_descend { (1 << row_bits) - 1 } else { 0 };
         let mut order = Self { columns: Vec::new(), row_bits, key_bits: row_bits, row_mask };
 
@@ -104,7 +108,7 @@ impl Order {
             }
 
             let cells = scan.named(column)?;
-            order.key_bits += bits(cells.len() as usize);
+            order.key_bits += bits_needed(cells.len() as usize);
             if order.key_bits >= u128::BITS {
                 return Err(Unanswerable(Refusal::with_hint(
                     say("För många kolumner att sortera efter.", "there are too many sort columns"),
@@ -149,9 +153,9 @@ impl Order {
                 let Some(cells) = scan.column(column.index) else { continue };
                 cells.codes_in(block.clone(), positions, &mut codes);
                 column.place(cells, &mut codes);
-                let bits = bits(cells.len() as usize);
+                let column_bits = bits_needed(cells.len() as usize);
                 for (key, place) in keys.iter_mut().zip(&codes) {
-                    *key = *key << bits | u128::from(*place);
+                    *key = *key << column_bits | u128::from(*place);
                 }
             }
 
@@ -171,47 +175,49 @@ impl Order {
         least: u128,
         count: usize,
     ) -> Vec<u128> {
-        let mut kept = Vec::new();
-        let mut bound = u128::MAX;
-        let room = (2 * count).max(1_024);
+        let mut smallest_keys = Vec::new();
+        let mut upper_bound = u128::MAX;
+        let buffer_capacity = (2 * count).max(1_024);
         self.each_block(scan, rows, |keys| {
             for key in keys {
-                if (least..bound).contains(key) {
-                    kept.push(*key);
+                if (least..upper_bound).contains(key) {
+                    smallest_keys.push(*key);
                     // When the buffer is full, only the smallest keys stay, and larger ones are
                     // ignored from then on.
-                    if kept.len() == room {
-                        bound = *kept.select_nth_unstable(count).1;
-                        kept.truncate(count);
+                    if smallest_keys.len() == buffer_capacity {
+                        upper_bound = *smallest_keys.select_nth_unstable(count).1;
+                        smallest_keys.truncate(count);
                     }
                 }
             }
         });
 
-        kept.sort_unstable();
-        kept.truncate(count);
-        kept
+        smallest_keys.sort_unstable();
+        smallest_keys.truncate(count);
+        smallest_keys
     }
 
-    /// Returns the key that has `count` smaller ones. Each pass finds 16 of its bits.
-    pub(super) fn nth(&self, scan: &Scan<'_>, rows: &Bits, mut count: usize) -> u128 {
+    /// Returns the key that has `keys_to_skip` smaller ones. Each pass finds 16 of its bits.
+    pub(super) fn nth(&self, scan: &Scan<'_>, rows: &Bits, mut keys_to_skip: usize) -> u128 {
         const DIGIT_BITS: u32 = 16;
         let mut prefix = 0;
         for shift in (0..self.key_bits.div_ceil(DIGIT_BITS)).rev().map(|digit| digit * DIGIT_BITS) {
-            let mut counts = vec![0_usize; 1 << DIGIT_BITS];
+            let mut keys_by_digit = vec![0_usize; 1 << DIGIT_BITS];
             prefix <<= DIGIT_BITS;
             self.each_block(scan, rows, |keys| {
                 let digits = keys.iter().filter_map(|key| (key >> shift).checked_sub(prefix));
                 for digit in digits.filter_map(|digit| usize::try_from(digit).ok()) {
-                    if let Some(keys_with_digit) = counts.get_mut(digit) {
+                    if let Some(keys_with_digit) = keys_by_digit.get_mut(digit) {
                         *keys_with_digit += 1;
                     }
                 }
             });
 
             let mut digit = 0;
-            while let Some(left) = counts.get(digit).and_then(|rows| count.checked_sub(*rows)) {
-                count = left;
+            while let Some(still_to_skip) =
+                keys_by_digit.get(digit).and_then(|rows| keys_to_skip.checked_sub(*rows))
+            {
+                keys_to_skip = still_to_skip;
                 digit += 1;
             }
             prefix |= digit as u128;
@@ -224,21 +230,21 @@ impl Order {
 /// more than [`SPELLINGS_MAX`] numbers.
 pub(crate) fn first_spellings(cells: Cells<'_>) -> Vec<u32> {
     let column = cells.column;
-    let mut firsts = Vec::new();
+    let mut first_code_by_code = Vec::new();
     if column.kind == Kind::Number && column.ranked <= SPELLINGS_MAX {
-        let mut first = 0;
-        let mut spelling = String::new();
+        let mut first_code = 0;
+        let mut first_text = String::new();
         let mut rank = None;
         let exact = |text: &str| column.exact(text, column.writing);
         cells.each(0..column.ranked, |code, text| {
             let current_rank = column.parse(text, column.writing);
-            if current_rank != rank || exact(text) != exact(&spelling) {
-                first = code;
+            if current_rank != rank || exact(text) != exact(&first_text) {
+                first_code = code;
                 rank = current_rank;
-                text.clone_into(&mut spelling);
+                text.clone_into(&mut first_text);
             }
-            firsts.push(first);
+            first_code_by_code.push(first_code);
         });
     }
-    firsts
+    first_code_by_code
 }

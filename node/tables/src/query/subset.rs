@@ -112,24 +112,24 @@ impl TableFile {
 
 fn distinct(scan: &Scan<'_>, rows: &Bits, columns: &[&str]) -> Result<Bits, Unanswerable> {
     // A group of equal rows is named by its first row, and each column splits the groups further.
-    let mut groups = vec![rows.iter_from(0).next().unwrap_or_default(); rows.count()];
+    let mut group_of_row = vec![rows.iter_from(0).next().unwrap_or_default(); rows.count()];
     let mut codes = Vec::new();
     for name in columns {
         let cells = scan.named(name)?;
         let spellings = first_spellings(cells);
-        let mut firsts: HashMap<(u32, u32), u32, RandomState> = HashMap::default();
-        let mut members = groups.iter_mut().zip(rows.iter_from(0));
+        let mut first_rows: HashMap<(u32, u32), u32, RandomState> = HashMap::default();
+        let mut members = group_of_row.iter_mut().zip(rows.iter_from(0));
         rows.each_block(BLOCK, |block, positions| {
-            if firsts.len() <= DISTINCT_ROWS_MAX {
+            if first_rows.len() <= DISTINCT_ROWS_MAX {
                 cells.codes_in(block, positions, &mut codes);
                 for (code, (group, row)) in codes.iter().zip(&mut members) {
                     let code = *spellings.get(*code as usize).unwrap_or(code);
-                    *group = *firsts.entry((*group, code)).or_insert(row);
+                    *group = *first_rows.entry((*group, code)).or_insert(row);
                 }
             }
         });
 
-        if firsts.len() > DISTINCT_ROWS_MAX {
+        if first_rows.len() > DISTINCT_ROWS_MAX {
             return Err(Unanswerable(Refusal::with_hint(
                 sentence!(
                     "Fler än {DISTINCT_ROWS_MAX} rader är olika.",
@@ -140,11 +140,11 @@ fn distinct(scan: &Scan<'_>, rows: &Bits, columns: &[&str]) -> Result<Bits, Unan
         }
     }
 
-    let mut firsts = Bits::none(scan.rows);
-    for first in groups {
-        firsts.insert(first);
+    let mut first_rows = Bits::none(scan.rows);
+    for first in group_of_row {
+        first_rows.insert(first);
     }
-    Ok(firsts)
+    Ok(first_rows)
 }
 
 #[cfg(test)]

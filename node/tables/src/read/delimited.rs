@@ -35,23 +35,26 @@ impl Syntax {
 /// Finds the delimiter that occurs equally often in most rows. `None` means one column.
 pub(crate) fn delimiter(text: &str) -> Option<u8> {
     let sample = &without_srids(beginning(text, SAMPLE_BYTES));
-    let escapes: &[bool] = if has_escaped_quote(sample) { &[false, true] } else { &[false] };
+    let escape_choices: &[bool] = if has_escaped_quote(sample) { &[false, true] } else { &[false] };
 
-    let mut best_share = 0;
+    let mut best_percent = 0;
     let mut best: Option<u8> = None;
     for delimiter in DELIMITERS.into_iter().filter(|mark| sample.as_bytes().contains(mark)) {
-        let shares = escapes.iter().map(|&backslash_escapes| {
+        let percents = escape_choices.iter().map(|&backslash_escapes| {
             let syntax = Syntax { backslash_escapes, ..Syntax::new(Some(delimiter.into())) };
-            even_share(sample, syntax, best.map(char::from))
+            even_rows_percent(sample, syntax, best.map(char::from))
         });
-        let share = shares.max().unwrap_or(0);
+        let percent = percents.max().unwrap_or(0);
         // A later one must be clearly better, unless it alone splits the header as it does every row.
         let header = sample.lines().next().unwrap_or_default();
-        let has_header = share == 100
+        let alone_splits_header = percent == 100
             && best.is_some_and(|rival| !header.as_bytes().contains(&rival))
-            && are_names(&header.split(char::from(delimiter)).map(Cow::from).collect::<Vec<_>>());
-        if share > best_share + 10 || (best_share == 0 && share > 0) || has_header {
-            best_share = share;
+            && look_like_column_names(
+                &header.split(char::from(delimiter)).map(Cow::from).collect::<Vec<_>>(),
+            );
+        let is_clearly_better = percent > best_percent + 10 || (best_percent == 0 && percent > 0);
+        if is_clearly_better || alone_splits_header {
+            best_percent = percent;
             best = Some(delimiter);
         }
     }
@@ -75,14 +78,14 @@ pub(crate) fn has_escaped_quote(text: &str) -> bool {
 /// Returns the percentage of rows that have the most common number of cells, if that is above one.
 /// `rival` is the best delimiter so far. A row counts half if it has a stray quotation mark or could
 /// be a sentence.
-fn even_share(sample: &str, syntax: Syntax, rival: Option<char>) -> usize {
+fn even_rows_percent(sample: &str, syntax: Syntax, rival: Option<char>) -> usize {
     let is_comma = syntax.delimiter == Some(',');
     let mut rows = 0_usize;
     let mut split_rows = 0_usize;
-    let mut lengths: BTreeMap<usize, usize> = BTreeMap::new();
+    let mut weight_by_length: BTreeMap<usize, usize> = BTreeMap::new();
     let mut reader = Rows::new(sample, syntax);
     let mut cells = Vec::new();
-    let mut header = None;
+    let mut header_length = None;
 
     while reader.read(&mut cells) {
         if cells.iter().all(|cell| is_blank(cell)) {
@@ -93,35 +96,35 @@ fn even_share(sample: &str, syntax: Syntax, rival: Option<char>) -> usize {
         // In a row that has another delimiter too, commas between digits are decimal commas.
         let has_rival = || rival.is_some_and(|mark| cells.iter().any(|cell| cell.contains(mark)));
         // That does not hold below a header that has only commas, and as many of them.
-        let is_mixed = is_comma && header != Some(cells.len()) && has_rival();
-        let decimals = if is_mixed { decimals(&cells) } else { 0 };
-        if header.is_none() && is_comma && !is_mixed && are_names(&cells) {
-            header = Some(cells.len());
+        let is_mixed = is_comma && header_length != Some(cells.len()) && has_rival();
+        let decimal_commas = if is_mixed { count_decimal_commas(&cells) } else { 0 };
+        if header_length.is_none() && is_comma && !is_mixed && look_like_column_names(&cells) {
+            header_length = Some(cells.len());
         }
 
         let is_sentence =
             is_comma && rival.is_some() && cells.iter().skip(1).all(|cell| cell.starts_with(' '));
-        let halves =
+        let weight =
             if core::mem::take(&mut reader.has_stray_quote) || is_sentence { 1 } else { 2 };
-        *lengths.entry(cells.len() - decimals).or_default() += halves;
-        split_rows += usize::from(cells.len() - decimals > 1);
+        *weight_by_length.entry(cells.len() - decimal_commas).or_default() += weight;
+        split_rows += usize::from(cells.len() - decimal_commas > 1);
     }
 
-    let several = lengths.iter().filter(|(cells, _)| **cells > 1);
-    let most = several.max_by_key(|(_, halves)| **halves);
+    let split_lengths = weight_by_length.iter().filter(|(cells, _)| **cells > 1);
+    let commonest = split_lengths.max_by_key(|(_, weight)| **weight);
     // Commas in the sentences of a few rows are no delimiters.
     let is_prose = is_comma
-        && most.is_none_or(|(cells, _)| *cells < 4)
+        && commonest.is_none_or(|(cells, _)| *cells < 4)
         && split_rows * 2 < rows
         && !has_even_block(sample, syntax);
     if is_prose {
         return 0;
     }
-    most.map_or(0, |(_, usual)| (usual * 50).div_ceil(rows.max(1)))
+    commonest.map_or(0, |(_, commonest_weight)| (commonest_weight * 50).div_ceil(rows.max(1)))
 }
 
 /// Returns whether the cells of a row are several names, and not the parts of a sentence.
-fn are_names(cells: &[Cow<'_, str>]) -> bool {
+fn look_like_column_names(cells: &[Cow<'_, str>]) -> bool {
     let names = cells.iter().filter(|cell| cell.starts_with(char::is_alphabetic)).count();
     names > 3 && 2 * names > cells.len()
 }
@@ -131,20 +134,24 @@ fn are_names(cells: &[Cow<'_, str>]) -> bool {
 fn has_even_block(sample: &str, syntax: Syntax) -> bool {
     let mut reader = Rows::new(sample, syntax);
     let mut cells = Vec::new();
-    let mut length = 0;
-    let mut run = 0;
-    while run < 3 && reader.read(&mut cells) {
+    let mut previous_length = 0;
+    let mut even_rows = 0;
+    while even_rows < 3 && reader.read(&mut cells) {
         let is_row = cells.len() > 1 && !cells.iter().any(|cell| cell.starts_with(' '));
         // The header has no decimal commas, so they cannot begin a block.
-        let begins = usize::from(is_row && decimals(&cells) == 0);
-        run = if is_row && run > 0 && cells.len() == length { run + 1 } else { begins };
-        length = cells.len();
+        let new_run = usize::from(is_row && count_decimal_commas(&cells) == 0);
+        even_rows = if is_row && even_rows > 0 && cells.len() == previous_length {
+            even_rows + 1
+        } else {
+            new_run
+        };
+        previous_length = cells.len();
     }
-    run == 3
+    even_rows == 3
 }
 
 /// Counts the delimiters between two digits.
-fn decimals(cells: &[Cow<'_, str>]) -> usize {
+fn count_decimal_commas(cells: &[Cow<'_, str>]) -> usize {
     let pairs = cells.windows(2).filter(|pair| {
         let [before, after] = pair else { return false };
         before.ends_with(|last: char| last.is_ascii_digit())
@@ -164,8 +171,9 @@ pub(crate) fn rival(text: &str, chosen: Syntax) -> Option<char> {
     let (rows, cells) = longest_block(sample, chosen);
     let others = DELIMITERS.into_iter().map(char::from);
     others.filter(|mark| Some(*mark) != chosen.delimiter && sample.contains(*mark)).find(|mark| {
-        let other = longest_block(sample, Syntax { delimiter: Some(*mark), ..chosen });
-        other.0 >= rows.max(2) && (other.1 > cells || rows < 2)
+        let (rival_rows, rival_cells) =
+            longest_block(sample, Syntax { delimiter: Some(*mark), ..chosen });
+        rival_rows >= rows.max(2) && (rival_cells > cells || rows < 2)
     })
 }
 
@@ -175,14 +183,19 @@ fn longest_block(sample: &str, syntax: Syntax) -> (usize, usize) {
     let mut reader = Rows::new(sample, syntax);
     let mut cells = Vec::new();
     let mut longest = (0, 0);
-    let mut run = 0;
-    let mut length = 0;
+    let mut even_rows = 0;
+    let mut previous_length = 0;
     while reader.read(&mut cells) {
         let is_row = !core::mem::take(&mut reader.has_stray_quote) && cells.len() > 1;
-        let begins = is_row && (syntax.delimiter != Some(',') || decimals(&cells) == 0);
-        run = if is_row && run > 0 && cells.len() == length { run + 1 } else { begins.into() };
-        length = cells.len();
-        longest = longest.max((run, length));
+        let begins_block =
+            is_row && (syntax.delimiter != Some(',') || count_decimal_commas(&cells) == 0);
+        even_rows = if is_row && even_rows > 0 && cells.len() == previous_length {
+            even_rows + 1
+        } else {
+            begins_block.into()
+        };
+        previous_length = cells.len();
+        longest = longest.max((even_rows, previous_length));
     }
     longest
 }
@@ -212,23 +225,27 @@ pub(crate) fn is_spaced(text: &str, syntax: Syntax) -> bool {
 pub(crate) fn count_faults(text: &str, syntax: Syntax) -> (usize, usize) {
     let mut rows = Rows::new(text, syntax);
     let mut cells = Vec::new();
-    let mut stray = 0;
-    let mut changes = 0;
-    let mut length = None;
+    let mut rows_with_stray_quote = 0;
+    let mut length_changes = 0;
+    let mut previous_length = None;
     while rows.read(&mut cells) {
-        stray += usize::from(core::mem::take(&mut rows.has_stray_quote));
+        rows_with_stray_quote += usize::from(core::mem::take(&mut rows.has_stray_quote));
         if cells.len() > 1 {
-            changes += usize::from(length.replace(cells.len()).is_some_and(|n| n != cells.len()));
+            length_changes += usize::from(
+                previous_length
+                    .replace(cells.len())
+                    .is_some_and(|previous| previous != cells.len()),
+            );
         }
     }
-    (stray, changes)
+    (rows_with_stray_quote, length_changes)
 }
 
 /// Returns the text of a cell that is written as a formula, `="0164"`, to protect it from
 /// spreadsheets.
 fn without_formula(cell: Cow<'_, str>) -> Cow<'_, str> {
-    let shown = cell.strip_prefix("=\"").and_then(|cell| cell.strip_suffix('"'));
-    match shown.filter(|shown| !shown.contains('"')).map(str::len) {
+    let literal = cell.strip_prefix("=\"").and_then(|cell| cell.strip_suffix('"'));
+    match literal.filter(|literal| !literal.contains('"')).map(str::len) {
         None => cell,
         Some(length) => match cell {
             Cow::Borrowed(text) => Cow::Borrowed(text.get(2..2 + length).unwrap_or_default()),
@@ -276,10 +293,12 @@ pub(crate) fn unwrapped(text: &str) -> Option<String> {
     }
     let mut rows = Rows::new(&lines, Syntax::new(Some(delimiter(&lines)?.into())));
     let mut cells = Vec::new();
-    let mut usual = None;
+    let mut first_row_length = None;
     while rows.read(&mut cells) {
         let is_empty = cells.iter().all(|cell| is_blank(cell));
-        if !is_empty && (cells.len() < 3 || *usual.get_or_insert(cells.len()) != cells.len()) {
+        if !is_empty
+            && (cells.len() < 3 || *first_row_length.get_or_insert(cells.len()) != cells.len())
+        {
             return None;
         }
     }
@@ -384,12 +403,12 @@ impl<'a> Rows<'a> {
             self.take_delimited(cells);
             // A line can have a hundred million cells, and the grid keeps no more than this.
             let is_kept = cells.len() <= COLUMNS_MAX;
-            match self.plain() {
+            match self.take_plain_cell() {
                 Some(cell) if is_kept => cells.push(cell.into()),
                 Some(_) => {}
                 None => {
                     self.irregular_cells += 1;
-                    let cell = self.cell();
+                    let cell = self.take_irregular_cell();
                     if is_kept {
                         cells.push(cell);
                     }
@@ -399,8 +418,8 @@ impl<'a> Rows<'a> {
             match self.byte(self.at) {
                 None => return true,
                 Some(end @ (b'\n' | b'\r')) => {
-                    let has_two = end == b'\r' && self.byte(self.at + 1) == Some(b'\n');
-                    self.at += if has_two { 2 } else { 1 };
+                    let is_crlf = end == b'\r' && self.byte(self.at + 1) == Some(b'\n');
+                    self.at += if is_crlf { 2 } else { 1 };
                     self.line += 1;
                     return true;
                 }
@@ -442,9 +461,9 @@ impl<'a> Rows<'a> {
     }
 
     /// Reads a cell of one line that has no backslash, and no quotation marks except around it.
-    /// Nearly all cells are such. [`Rows::cell`] gives the same result, more slowly.
+    /// Nearly all cells are such. [`Rows::take_irregular_cell`] gives the same result, more slowly.
     #[inline]
-    fn plain(&mut self) -> Option<&'a str> {
+    fn take_plain_cell(&mut self) -> Option<&'a str> {
         let start = self.at;
         let mut end = self.specials.next_from(start);
         if self.is_boundary(end) {
@@ -471,12 +490,12 @@ impl<'a> Rows<'a> {
 
     /// Reads any cell.
     #[inline(never)]
-    fn cell(&mut self) -> Cow<'a, str> {
-        without_formula(self.quoted().unwrap_or_else(|| self.bare()))
+    fn take_irregular_cell(&mut self) -> Cow<'a, str> {
+        without_formula(self.take_quoted_cell().unwrap_or_else(|| self.take_unquoted_cell()))
     }
 
     /// Reads to the next delimiter or the end of the line.
-    fn bare(&mut self) -> Cow<'a, str> {
+    fn take_unquoted_cell(&mut self) -> Cow<'a, str> {
         let start = self.at;
         let escapes = self.syntax.backslash_escapes;
         let mut has_quote = false;
@@ -502,7 +521,7 @@ impl<'a> Rows<'a> {
     }
 
     /// Reads a quoted cell, if one begins here and is closed.
-    fn quoted(&mut self) -> Option<Cow<'a, str>> {
+    fn take_quoted_cell(&mut self) -> Option<Cow<'a, str>> {
         let opening = self.after_spaces(self.at);
         if self.byte(opening) != Some(b'"') {
             return None;
@@ -555,17 +574,19 @@ impl<'a> Rows<'a> {
         let escapes = self.syntax.backslash_escapes;
         let is_special = |byte: &u8| *byte == b'"' || (escapes && *byte == b'\\');
 
-        let mut at = start;
+        let mut search_from = start;
         let mut are_doubled = true;
-        while let Some(found) = bytes.get(at..).and_then(|rest| rest.iter().position(is_special)) {
-            let mut quote = at + found;
+        while let Some(offset) =
+            bytes.get(search_from..).and_then(|rest| rest.iter().position(is_special))
+        {
+            let mut quote = search_from + offset;
             if self.byte(quote) == Some(b'\\') {
-                at = quote + 2;
+                search_from = quote + 2;
                 continue;
             }
             if !escapes && self.byte(quote + 1) == Some(b'"') {
                 if are_doubled || self.ends_cell(quote + 2).is_none() {
-                    at = quote + 2;
+                    search_from = quote + 2;
                     continue;
                 }
                 quote += 1; // The cell ends with a quoted word.
@@ -575,7 +596,7 @@ impl<'a> Rows<'a> {
                 return (quote, self.line + cell.split(|byte| *byte == b'\n').count() - 1);
             }
             // This is an inch mark, or a quotation mark that was not doubled.
-            at = quote + 1;
+            search_from = quote + 1;
             are_doubled = false;
         }
         (usize::MAX, usize::MAX)
@@ -625,11 +646,11 @@ mod tests {
             |rows: &Rows<'_>| (rows.at, rows.line, rows.has_open_quote, rows.has_stray_quote);
         let mut fast = Rows::new(text, syntax);
         let mut general = Rows::new(text, syntax);
-        let Some(cell) = fast.plain() else {
+        let Some(cell) = fast.take_plain_cell() else {
             assert_eq!(fast.at, 0, "{text:?} {syntax:?}");
             return false;
         };
-        assert_eq!(cell, general.cell(), "{text:?} {syntax:?}");
+        assert_eq!(cell, general.take_irregular_cell(), "{text:?} {syntax:?}");
         assert_eq!(state(&fast), state(&general), "{text:?} {syntax:?}");
         true
     }

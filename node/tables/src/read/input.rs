@@ -84,14 +84,25 @@ impl<'a> Input<'a> {
         if let Some(whole) = self.in_memory() {
             return whole.get(range).map(<[u8]>::to_vec);
         }
-        let mut bytes = (range.end <= self.length).then(|| vec![0; range.len()])?;
-        let read = self.storage?.read_at(range.start as u64, &mut bytes);
-        read.map_err(|error| self.fault.set(Some(error.kind()))).ok().map(|()| bytes)
+        if range.end > self.length {
+            return None;
+        }
+
+        let mut bytes = vec![0; range.len()];
+        if let Err(error) = self.storage?.read_at(range.start as u64, &mut bytes) {
+            self.fault.set(Some(error.kind()));
+            return None;
+        }
+        Some(bytes)
     }
 
     /// Returns the text in pieces, if the file is large and begins as delimited text.
     pub(crate) fn pieces<'i>(&'i self, label: Option<&'i str>) -> Option<Pieces<'i>> {
-        let begin = self.is_streamed().then(|| self.part(0..self.piece_bytes))??;
+        if !self.is_streamed() {
+            return None;
+        }
+
+        let first_bytes = self.part(0..self.piece_bytes)?;
         let mut pieces = Pieces {
             input: self,
             label,
@@ -101,7 +112,7 @@ impl<'a> Input<'a> {
             is_ascii: true,
         };
         pieces.advance(0)?;
-        super::is_delimited(&begin, &pieces.text).then_some(pieces)
+        super::is_delimited(&first_bytes, &pieces.text).then_some(pieces)
     }
 }
 
@@ -127,7 +138,7 @@ impl Pieces<'_> {
         let mut line = 1;
         loop {
             line += memchr::memchr_iter(b'\n', self.text.as_bytes())
-                .take_while(|at| *at < offset)
+                .take_while(|newline| *newline < offset)
                 .count();
             if offset < self.text.len() || self.is_last() {
                 return Some(line);
@@ -137,18 +148,22 @@ impl Pieces<'_> {
         }
     }
 
-    /// Drops the first `used` bytes of the window, and appends the next piece. Gives up if a line is
-    /// very long, or unless all pieces clearly have one encoding in which ASCII is itself.
-    pub(crate) fn advance(&mut self, used: usize) -> Option<()> {
-        self.text.drain(..used);
+    /// Drops the first `consumed_bytes` bytes of the window, and appends the next piece. Gives up
+    /// if a line is very long, or unless all pieces clearly have one encoding in which ASCII is
+    /// itself.
+    pub(crate) fn advance(&mut self, consumed_bytes: usize) -> Option<()> {
+        self.text.drain(..consumed_bytes);
         let end = self.input.length.min(self.at + self.input.piece_bytes.max(self.text.len()));
         let mut bytes = self.input.part(self.at..end)?;
         if end < self.input.length {
             bytes.truncate(memchr::memrchr(b'\n', &bytes)? + 1);
         }
         self.at += bytes.len();
-        let decoded =
-            memchr::memchr(0, &bytes).is_none().then(|| text::decode_as(&bytes, self.label))??;
+        let has_nul = memchr::memchr(0, &bytes).is_some();
+        if has_nul {
+            return None;
+        }
+        let decoded = text::decode_as(&bytes, self.label)?;
         self.text.push_str(&decoded.text);
         let is_ascii = bytes.is_ascii();
         let decoded = Some(decoded.into_certain()?);

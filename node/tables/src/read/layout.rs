@@ -94,72 +94,72 @@ impl Layout {
 }
 
 /// Makes a table of a sheet. Returns `None` if the sheet is empty.
-pub(crate) fn table(grid: Grid, mut around: SheetContext) -> Option<Table> {
-    if grid.rows <= around.above.len() {
+pub(crate) fn table(grid: Grid, mut context: SheetContext) -> Option<Table> {
+    if grid.rows <= context.above.len() {
         return None;
     }
 
     let mut doubts = Vec::new();
-    let mut shapes = Vec::new();
+    let mut shape_doubts = Vec::new();
     let mut head = first_rows(&grid);
-    let grid = crop::apply(grid, &mut around, &mut shapes);
-    if around.dialect.range.is_some() {
+    let grid = crop::apply(grid, &mut context, &mut shape_doubts);
+    if context.dialect.range.is_some() {
         let last = head.last().map(|row| row.number);
         head.extend(first_rows(&grid).into_iter().filter(|row| Some(row.number) > last));
     }
 
-    let sheet = Sheet::new(&grid, around.above.len());
-    let layout = resolve::layout(&sheet, &around.dialect, &mut doubts);
+    let sheet = Sheet::new(&grid, context.above.len());
+    let layout = resolve::layout(&sheet, &context.dialect, &mut doubts);
     let rows = checks::data_rows(&sheet, &layout);
-    let repeated = &rows.skipped;
+    let repeated_headers = &rows.skipped;
 
-    doubts.extend(checks::doubts(&sheet, &layout, &around, repeated));
-    let is_stacked = doubts.iter().any(|doubt| matches!(doubt, doubt::Doubt::OtherTable(_)));
-    if !around.dialect.keeps_places && !is_stacked {
-        shapes.extend(rectangle::doubt(&sheet, &layout, around.dialect.range.is_some()));
+    doubts.extend(checks::doubts(&sheet, &layout, &context, repeated_headers));
+    let has_other_table = doubts.iter().any(|doubt| matches!(doubt, doubt::Doubt::OtherTable(_)));
+    if !context.dialect.keeps_places && !has_other_table {
+        shape_doubts.extend(rectangle::doubt(&sheet, &layout, context.dialect.range.is_some()));
     }
     let mut warnings: Vec<_> = doubts.iter().map(|doubt| doubt.warning(&grid)).collect();
-    warnings.extend(shapes.iter().map(|shape| shape.warning(&grid)));
+    warnings.extend(shape_doubts.iter().map(|shape| shape.warning(&grid)));
 
     let mut headings = names::headings(&grid, &layout);
-    if around.dialect.keeps_places {
+    if context.dialect.keeps_places {
         // An empty column is kept only if it has a name.
         for (number, heading) in (1_usize..).zip(&mut headings) {
             heading.name = format!("column_{number}");
         }
     }
 
-    add_leftover_cells(&mut around, &grid, &layout, repeated);
-    around.leftovers.is_layout_inferred = around.leftovers.is_layout_inferred
+    add_leftover_cells(&mut context, &grid, &layout, repeated_headers);
+    context.leftovers.is_layout_inferred = context.leftovers.is_layout_inferred
         && headings.iter().all(|heading| heading.corrected_name.is_none())
-        && is_inferred(&layout, &sheet, &around.dialect);
+        && is_inferred(&layout, &sheet, &context.dialect);
 
-    let (title, mut notes) = title_and_notes(&grid, &layout, around.name, &around.above);
-    notes.extend(notes_below(&around.below));
+    let (title, mut notes) = title_and_notes(&grid, &layout, context.name, &context.above);
+    notes.extend(notes_below(&context.below));
     let dialect = Dialect {
-        range: around.dialect.range,
-        label_below_range: around.dialect.label_below_range,
+        range: context.dialect.range,
+        label_below_range: context.dialect.label_below_range,
         ..layout.dialect(&sheet)
     };
 
     let mut row_numbers = Vec::new();
-    if around.dialect.keeps_places {
+    if context.dialect.keeps_places {
         row_numbers.extend(rows.runs().flatten().map(|row| grid.row_number(row)));
     }
-    let broken = broken_rows::find(&layout, &around.lengths)
+    let broken = broken_rows::find(&layout, &context.lengths)
         .filter_map(|row| Some((rows.position(row)?, grid.row_number(row))));
     let broken = BrokenRows(broken.take(BROKEN_ROWS_MAX).collect());
-    drop(around.lengths);
+    drop(context.lengths);
 
-    let mut table = Table::new(grid, headings, &rows, around.marks);
+    let mut table = Table::new(grid, headings, &rows, context.marks);
     table.title = title;
     table.dialect = dialect;
     table.head = head;
     table.row_numbers = row_numbers;
     table.broken_rows = broken;
-    table.leftovers = around.leftovers;
+    table.leftovers = context.leftovers;
 
-    notes.extend(notes_on_shape(&table, repeated.len()));
+    notes.extend(notes_on_shape(&table, repeated_headers.len()));
     for note in notes {
         table.note(note);
     }
@@ -177,20 +177,25 @@ fn is_inferred(layout: &Layout, sheet: &Sheet<'_>, dialect: &Dialect) -> bool {
 
 /// Adds the cells of the rows that are not data to the leftovers, if the grid has all cells as they
 /// were written.
-fn add_leftover_cells(around: &mut SheetContext, grid: &Grid, layout: &Layout, repeated: &[usize]) {
-    let lacks_cells = grid.is_cut || grid.is_narrowed || around.dialect.range.is_some();
+fn add_leftover_cells(
+    context: &mut SheetContext,
+    grid: &Grid,
+    layout: &Layout,
+    repeated: &[usize],
+) {
+    let lacks_cells = grid.is_cut || grid.is_narrowed || context.dialect.range.is_some();
     if lacks_cells || grid.drafts.iter().any(|draft| draft.has_normalised_cells) {
-        around.leftovers.give_up();
+        context.leftovers.give_up();
     }
 
     let above = 0..layout.data.start;
     let below = layout.data.end..grid.rows;
     for row in above.chain(below).chain(repeated.iter().copied()) {
-        if !around.leftovers.is_complete {
+        if !context.leftovers.is_complete {
             return;
         }
         for draft in &grid.drafts {
-            around.leftovers.add_cell(draft.text(row));
+            context.leftovers.add_cell(draft.text(row));
         }
     }
 }
@@ -219,7 +224,7 @@ fn notes_on_shape(table: &Table, repeated_headers: usize) -> Vec<Sentence> {
 /// Returns the notes that quote the lines below a table.
 fn notes_below(lines: &[String]) -> Vec<Sentence> {
     let line = |index: usize| lines.get(index).cloned().unwrap_or_default();
-    quote(0..lines.len(), line, "Under tabellen står", BELOW)
+    lines_as_notes(0..lines.len(), line, "Under tabellen står", BELOW)
 }
 
 /// Returns the title of a table, and notes with the other rows around it.
@@ -229,29 +234,33 @@ fn title_and_notes(
     name: Option<String>,
     comments: &[String],
 ) -> (Option<String>, Vec<Sentence>) {
-    let mut titles = comments.len()..layout.top();
+    let mut title_rows = comments.len()..layout.top();
     let is_title = || {
         let sheet = Sheet::new(grid, 0);
-        let first = sheet.row(comments.len());
-        let next = comments.len() + 1;
+        let first_row = sheet.row(comments.len());
+        let next_row = comments.len() + 1;
         // Names above their values are facts about the table.
-        let has_facts =
-            first.count > 2 && next < layout.top() && sheet.row(next).count == first.count;
-        !has_facts && !header::is_form_row(&first)
+        let has_facts = first_row.count > 2
+            && next_row < layout.top()
+            && sheet.row(next_row).count == first_row.count;
+        !has_facts && !header::is_form_row(&first_row)
     };
-    let title =
-        if name.is_none() && is_title() { titles.next().map(|row| line(grid, row)) } else { name };
+    let title = if name.is_none() && is_title() {
+        title_rows.next().map(|row| row_excerpt(grid, row))
+    } else {
+        name
+    };
 
-    let text = |row: usize| comments.get(row).cloned().unwrap_or_else(|| line(grid, row));
-    let above = (0..comments.len().min(layout.top())).chain(titles).chain(layout.skipped());
+    let text = |row: usize| comments.get(row).cloned().unwrap_or_else(|| row_excerpt(grid, row));
+    let above = (0..comments.len().min(layout.top())).chain(title_rows).chain(layout.skipped());
     let above = above.filter(|row| comments.get(*row).is_none_or(|comment| !comment.is_empty()));
-    let mut notes = quote(above, text, "Ovanför tabellen står", ABOVE);
-    notes.extend(quote(layout.data.end..grid.rows, text, "Under tabellen står", BELOW));
+    let mut notes = lines_as_notes(above, text, "Ovanför tabellen står", ABOVE);
+    notes.extend(lines_as_notes(layout.data.end..grid.rows, text, "Under tabellen står", BELOW));
     (title, notes)
 }
 
 /// Returns notes that quote the first of some rows and count the others.
-fn quote(
+fn lines_as_notes(
     mut rows: impl Iterator<Item = usize>,
     text: impl Fn(usize) -> String,
     swedish: &str,
@@ -270,7 +279,7 @@ fn quote(
 }
 
 /// Returns the beginning of a row as one line of text.
-fn line(grid: &Grid, row: usize) -> String {
+fn row_excerpt(grid: &Grid, row: usize) -> String {
     const CELLS_MAX: usize = 48;
 
     let cells = grid.filled(row).map(|column| excerpt(grid.text(row, column)));

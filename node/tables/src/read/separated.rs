@@ -28,9 +28,9 @@ pub(super) fn read(file: &str, dialect: Dialect) -> Result<Table, Refusal> {
     let stated = stated_delimiter(&dialect);
     let parts = preamble::split(file, stated);
     let is_one_column = dialect.delimiter == Some('\0');
-    let splits = stated.is_some_and(|mark| delimited::splits(parts.body, mark));
+    let stated_delimiter_splits = stated.is_some_and(|mark| delimited::splits(parts.body, mark));
     if parts.delimiter.is_none()
-        && !(is_one_column || splits)
+        && !(is_one_column || stated_delimiter_splits)
         && parts.body.starts_with('"')
         && let Some(lines) = delimited::unwrapped(parts.body)
     {
@@ -68,19 +68,19 @@ pub(super) fn read_pieces(input: &Input<'_>, dialect: &Dialect) -> Option<Table>
         let body = pieces.text.get(start..)?.trim_end_matches('\u{1a}');
         let mut doubts = Vec::new();
         let escapes = choose_escapes(body, reader.syntax, dialect.backslash_escapes, &mut doubts);
-        if !doubts.is_empty()
-            || escapes != reader.syntax.backslash_escapes && delimited::has_escaped_quote(body)
-        {
+        let contradicts_syntax =
+            || escapes != reader.syntax.backslash_escapes && delimited::has_escaped_quote(body);
+        if !doubts.is_empty() || contradicts_syntax() {
             return None;
         }
 
-        let used = core::mem::take(&mut start) + reader.add_rows(body, pieces.is_last());
+        let consumed_bytes = core::mem::take(&mut start) + reader.add_rows(body, pieces.is_last());
         if pieces.is_last() {
             let mut table = reader.finish().ok()?;
             pieces.decoded?.record_in(&mut table);
             return Some(table);
         }
-        pieces.advance(used)?;
+        pieces.advance(consumed_bytes)?;
     }
 }
 
@@ -165,26 +165,26 @@ impl Reader {
 
         // A quotation mark that is still open this many lines before the end cannot close in a
         // later piece.
-        let certain = if is_last {
+        let open_quotes_certain_until = if is_last {
             body.len()
         } else {
             memchr::memrchr_iter(b'\n', body.as_bytes()).nth(CELL_LINES_MAX).unwrap_or(0)
         };
-        let mut used = 0;
+        let mut consumed_bytes = 0;
 
         while rows.read(&mut cells) {
             let is_open = core::mem::take(&mut rows.has_open_quote);
-            if is_open && rows.position() > certain {
+            if is_open && rows.position() > open_quotes_certain_until {
                 break;
             }
             if rows.irregular_cells > 0 {
                 self.around
                     .leftovers
-                    .add_lines(body.get(used..rows.position()).unwrap_or_default());
+                    .add_lines(body.get(consumed_bytes..rows.position()).unwrap_or_default());
             }
-            used = rows.position();
+            consumed_bytes = rows.position();
 
-            let length = cells.len().try_into().unwrap_or(u16::MAX);
+            let cell_count = cells.len().try_into().unwrap_or(u16::MAX);
             let merged_lines = core::mem::take(&mut rows.merged_lines);
             let opens_quote = is_open && self.open_quote.is_none();
             let merges_rows = merged_lines > 0 && self.merged_rows.is_none();
@@ -192,22 +192,22 @@ impl Reader {
             // number.
             let needs_number = opens_quote || merges_rows;
             if !needs_number && block.take(&mut cells) {
-                lengths.push(length);
+                lengths.push(cell_count);
                 continue;
             }
 
             if !grid.add_block(&mut block) {
                 break;
             }
-            if !self.is_reserved && self.read + used >= self.length / SAMPLE_PARTS {
-                grid.reserve(self.length, self.read + used);
+            if !self.is_reserved && self.read + consumed_bytes >= self.length / SAMPLE_PARTS {
+                grid.reserve(self.length, self.read + consumed_bytes);
                 self.is_reserved = true;
             }
 
             if !needs_number && block.take(&mut cells) {
-                lengths.push(length);
+                lengths.push(cell_count);
             } else if grid.add(cells.iter().map(|cell| &**cell).enumerate()) {
-                lengths.resize(grid.rows, length);
+                lengths.resize(grid.rows, cell_count);
                 let row = grid.row_number(grid.rows.saturating_sub(1));
                 if opens_quote {
                     self.open_quote = Some(row);
@@ -222,8 +222,8 @@ impl Reader {
 
         grid.add_block(&mut block);
         lengths.truncate(grid.rows);
-        self.read += used;
-        if grid.is_cut { body.len() } else { used }
+        self.read += consumed_bytes;
+        if grid.is_cut { body.len() } else { consumed_bytes }
     }
 
     fn finish(self) -> Result<Table, Refusal> {
@@ -277,7 +277,8 @@ fn choose_delimiter(
         Some(mark) => mark,
     };
     let has_no_other = parts.delimiter.is_none_or(|found| found == mark);
-    if !['"', '\n', '\r'].contains(&mark) && (has_no_other || delimited::splits(parts.body, mark)) {
+    let can_delimit = !['"', '\n', '\r'].contains(&mark);
+    if can_delimit && (has_no_other || delimited::splits(parts.body, mark)) {
         return stated;
     }
     let message = sentence!(
@@ -299,14 +300,20 @@ fn choose_escapes(
         return stated.unwrap_or(false);
     }
 
-    let [plain, escaped] = [false, true].map(|backslash_escapes| {
+    let [faults_without_escapes, faults_with_escapes] = [false, true].map(|backslash_escapes| {
         delimited::count_faults(body, Syntax { backslash_escapes, ..syntax })
     });
-    let escapes = stated.unwrap_or(escaped < plain);
-    let (chosen, other) = if escapes { (escaped, plain) } else { (plain, escaped) };
+    let escapes = stated.unwrap_or(faults_with_escapes < faults_without_escapes);
+    let (chosen_faults, other_faults) = if escapes {
+        (faults_with_escapes, faults_without_escapes)
+    } else {
+        (faults_without_escapes, faults_with_escapes)
+    };
+    let (chosen_stray_quotes, _) = chosen_faults;
+    let (other_stray_quotes, _) = other_faults;
     let is_doubtful = match stated {
-        Some(_) => chosen.0 > 0 && other.0 == 0,
-        None => chosen.0 > 0 || chosen == other,
+        Some(_) => chosen_stray_quotes > 0 && other_stray_quotes == 0,
+        None => chosen_stray_quotes > 0 || chosen_faults == other_faults,
     };
 
     if is_doubtful {
@@ -346,8 +353,10 @@ fn has_other_delimiter(body: &str) -> bool {
     let lines = preamble::lines(body).map(|(_, line)| line).filter(|line| !is_blank(line));
     let lines: Vec<&str> = lines.take(LINES).collect();
     [' ', ':', '^', '~', '¦', '§', '\u{1f}'].into_iter().any(|mark| {
-        let count = |line: &&str| line.split(mark).filter(|part| !part.is_empty()).count();
-        let first = lines.first().map_or(0, count);
-        lines.len() > 2 && first > 1 && lines.iter().all(|line| count(line) == first)
+        let count_fields = |line: &&str| line.split(mark).filter(|part| !part.is_empty()).count();
+        let first_line_fields = lines.first().map_or(0, count_fields);
+        lines.len() > 2
+            && first_line_fields > 1
+            && lines.iter().all(|line| count_fields(line) == first_line_fields)
     })
 }

@@ -140,15 +140,15 @@ pub(crate) fn decode(bytes: &[u8]) -> Option<Text<'_>> {
 /// Decodes a file in the encoding that a schema names, unless the file clearly has another.
 pub(crate) fn decode_as<'a>(bytes: &'a [u8], label: Option<&str>) -> Option<Text<'a>> {
     let stated = label.and_then(Charset::from_label);
-    let (mut text, fits) = match unicode(bytes, stated) {
+    let (mut text, fits_stated) = match decode_unicode(bytes, stated) {
         Some(text) => (text, true),
-        None => narrow(bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes), stated)?,
+        None => decode_eight_bit(bytes.strip_prefix(b"\xef\xbb\xbf").unwrap_or(bytes), stated)?,
     };
     // UTF-8 is recognised whatever a schema says.
     text.is_stated = stated.is_some() && text.encoding != "utf-8";
 
     if let Some(label) = label
-        && (stated.is_none() || !fits)
+        && (stated.is_none() || !fits_stated)
     {
         let label = excerpt(label);
         let used = &text.encoding;
@@ -162,22 +162,23 @@ pub(crate) fn decode_as<'a>(bytes: &'a [u8], label: Option<&str>) -> Option<Text
 }
 
 /// Decodes UTF-16, UTF-32, and UTF-8 that has a byte order mark.
-fn unicode(bytes: &[u8], stated: Option<Charset>) -> Option<Text<'_>> {
-    if let Some(text) = utf32(bytes) {
+fn decode_unicode(bytes: &[u8], stated: Option<Charset>) -> Option<Text<'_>> {
+    if let Some(text) = decode_utf32(bytes) {
         return Some(text);
     }
-    let (marked, length) = Encoding::for_bom(bytes).unzip();
-    let bytes = bytes.get(length.unwrap_or(0)..)?;
-    let is_true = |mark: &&Encoding| *mark != UTF_8 || is_utf8_text(bytes);
-    let named = [UTF_16LE, UTF_16BE].into_iter().find(|wide| {
+    let (bom_encoding, bom_length) = Encoding::for_bom(bytes).unzip();
+    let bytes = bytes.get(bom_length.unwrap_or(0)..)?;
+    let is_credible = |mark: &&Encoding| *mark != UTF_8 || is_utf8_text(bytes);
+    let stated_utf16 = [UTF_16LE, UTF_16BE].into_iter().find(|wide| {
         stated == Some(Charset::Web(wide)) && bytes.len().is_multiple_of(2) && bytes.contains(&0)
     });
-    let encoding = marked.filter(is_true).or_else(|| utf16(bytes)).or(named)?;
+    let encoding =
+        bom_encoding.filter(is_credible).or_else(|| detect_utf16(bytes)).or(stated_utf16)?;
     Some(Charset::Web(encoding).read(bytes))
 }
 
 fn is_utf8_text(bytes: &[u8]) -> bool {
-    utf16(bytes).is_none() && !is_binary(bytes) && from_utf8(bytes).is_ok()
+    detect_utf16(bytes).is_none() && !is_binary(bytes) && from_utf8(bytes).is_ok()
 }
 
 /// Some old systems pad cells with NUL, so a file is binary only if it has other control bytes too.
@@ -186,30 +187,34 @@ fn is_binary(bytes: &[u8]) -> bool {
 }
 
 /// Decodes UTF-32 by its byte order mark, which begins like that of UTF-16.
-fn utf32(bytes: &[u8]) -> Option<Text<'static>> {
-    let (order, rest): (fn([u8; 4]) -> u32, _) = match bytes.split_first_chunk()? {
+fn decode_utf32(bytes: &[u8]) -> Option<Text<'static>> {
+    let (from_bytes, rest): (fn([u8; 4]) -> u32, _) = match bytes.split_first_chunk()? {
         (b"\xff\xfe\0\0", rest) => (u32::from_le_bytes, rest),
         (b"\0\0\xfe\xff", rest) => (u32::from_be_bytes, rest),
         _ => return None,
     };
-    let letters = rest.as_chunks::<4>().0.iter().copied().map(order);
-    let text = letters.map(|letter| char::from_u32(letter).unwrap_or('\u{fffd}')).collect();
+    let code_points = rest.as_chunks::<4>().0.iter().copied().map(from_bytes);
+    let text =
+        code_points.map(|code_point| char::from_u32(code_point).unwrap_or('\u{fffd}')).collect();
     Some(Text::new(Cow::Owned(text), "utf-32"))
 }
 
 /// Recognises UTF-16 without a byte order mark: every other byte of Latin letters is zero.
-fn utf16(bytes: &[u8]) -> Option<&'static Encoding> {
+fn detect_utf16(bytes: &[u8]) -> Option<&'static Encoding> {
     let sample = bytes.get(..bytes.len().min(4_096)).unwrap_or_default();
-    let zeros =
+    let count_zeros_from =
         |from: usize| sample.iter().skip(from).step_by(2).filter(|byte| **byte == 0).count();
-    let even = zeros(0);
-    let odd = zeros(1);
+    let even_zeros = count_zeros_from(0);
+    let odd_zeros = count_zeros_from(1);
     let pairs = sample.len() / 2;
+    // In UTF-16, the high byte of a Latin letter is zero, and the low byte seldom is.
+    let are_most = |zeros: usize| zeros * 10 > pairs * 7;
+    let are_few = |zeros: usize| zeros * 20 < pairs;
     if pairs < 2 {
         None
-    } else if odd * 10 > pairs * 7 && even * 20 < pairs {
+    } else if are_most(odd_zeros) && are_few(even_zeros) {
         Some(UTF_16LE)
-    } else if even * 10 > pairs * 7 && odd * 20 < pairs {
+    } else if are_most(even_zeros) && are_few(odd_zeros) {
         Some(UTF_16BE)
     } else {
         None
@@ -218,30 +223,31 @@ fn utf16(bytes: &[u8]) -> Option<&'static Encoding> {
 
 /// Decodes text in which ASCII has one byte a character. Also returns whether the stated encoding
 /// could apply.
-fn narrow(bytes: &[u8], stated: Option<Charset>) -> Option<(Text<'_>, bool)> {
+fn decode_eight_bit(bytes: &[u8], stated: Option<Charset>) -> Option<(Text<'_>, bool)> {
     if is_binary(bytes) {
         return None;
     }
 
     let is_unicode =
         |charset: &Charset| [UTF_8, UTF_16LE, UTF_16BE].map(Charset::Web).contains(charset);
-    let legacy = stated.filter(|charset| !is_unicode(charset));
+    let stated_legacy = stated.filter(|charset| !is_unicode(charset));
     if let Ok(text) = from_utf8(bytes) {
-        let text = match legacy {
+        let text = match stated_legacy {
             Some(charset) if text.is_ascii() => charset.read(bytes),
             _ => Text::new(Cow::Borrowed(text), "utf-8"),
         };
         return Some((text, true));
     }
 
-    if legacy.is_none_or(|charset| charset == Charset::Web(WINDOWS_1252)) && is_mixed(bytes) {
-        return Some((mixed(bytes), true));
+    if stated_legacy.is_none_or(|charset| charset == Charset::Web(WINDOWS_1252)) && is_mixed(bytes)
+    {
+        return Some((decode_mixed(bytes), true));
     }
-    let read = legacy.map(|charset| charset.read(bytes));
-    if let Some(text) = read.filter(|read| !read.text.contains('\u{fffd}')) {
+    let decoded = stated_legacy.map(|charset| charset.read(bytes));
+    if let Some(text) = decoded.filter(|decoded| !decoded.text.contains('\u{fffd}')) {
         return Some((text, true));
     }
-    if let Some(encoding) = declared(bytes) {
+    if let Some(encoding) = declared_encoding(bytes) {
         return Some((Charset::Web(encoding).read(bytes), false));
     }
 
@@ -249,7 +255,7 @@ fn narrow(bytes: &[u8], stated: Option<Charset>) -> Option<(Text<'_>, bool)> {
     let mut text = charset.read(bytes);
     text.warnings.extend(warning);
     // Spreadsheets save the same table as Unicode one month and in a legacy encoding the next.
-    Some((text, legacy.is_none()))
+    Some((text, stated_legacy.is_none()))
 }
 
 /// Returns whether a file that is not valid UTF-8 has a word with a letter such as å in UTF-8. In
@@ -263,7 +269,7 @@ fn is_mixed(bytes: &[u8]) -> bool {
 }
 
 /// Decodes concatenated files, of which some are UTF-8 and some Windows-1252.
-fn mixed(bytes: &[u8]) -> Text<'_> {
+fn decode_mixed(bytes: &[u8]) -> Text<'_> {
     let mut text = String::with_capacity(bytes.len());
     for chunk in bytes.utf8_chunks() {
         text.push_str(chunk.valid());
@@ -280,15 +286,16 @@ fn mixed(bytes: &[u8]) -> Text<'_> {
 
 /// Returns the encoding that an HTML, XML or PC-Axis file declares. Windows-1252 is ignored, because
 /// many programs declare it for all their files.
-fn declared(bytes: &[u8]) -> Option<&'static Encoding> {
+fn declared_encoding(bytes: &[u8]) -> Option<&'static Encoding> {
     const BEGINNING: usize = 2_000;
-    let begin = bytes.get(..bytes.len().min(BEGINNING)).unwrap_or_default();
-    let begin = String::from_utf8_lossy(begin).to_ascii_lowercase();
+    let file_start = bytes.get(..bytes.len().min(BEGINNING)).unwrap_or_default();
+    let file_start = String::from_utf8_lossy(file_start).to_ascii_lowercase();
     let named = ["charset=", "encoding=", "codepage="].into_iter().find_map(|keyword| {
-        let (_, label) = begin.split_once(keyword)?;
+        let (_, label) = file_start.split_once(keyword)?;
         let label = label.trim_start_matches(['"', '\'']);
-        let is_of_label = |mark: char| mark.is_ascii_alphanumeric() || ['-', '_'].contains(&mark);
-        let label = label.split(|mark| !is_of_label(mark)).next()?;
+        let is_label_character =
+            |mark: char| mark.is_ascii_alphanumeric() || ['-', '_'].contains(&mark);
+        let label = label.split(|mark| !is_label_character(mark)).next()?;
         Encoding::for_label(label.as_bytes())
     });
     named.filter(|encoding| encoding.is_single_byte() && *encoding != WINDOWS_1252)

@@ -254,16 +254,16 @@ fn likely_totals(column: &Column) -> Vec<u32> {
 
     let text = |code| column.values.text(code);
     let words: &[&str] = if column.kind.has_ranks() { &[] } else { &TOTAL_WORDS };
-    let at_words = if column.is_unsorted {
+    let codes_near_total_words = if column.is_unsorted {
         codes_beginning_with(column, words)
     } else {
         words.iter().flat_map(|word| codes_from(column, word)).collect()
     };
 
     let odd = column.odd_codes().take(TOTALS_SEARCHED_MAX as usize);
-    let searched = at_words.into_iter().chain(odd);
-    let found = searched.filter(|code| likeness(text(*code)).is_some());
-    Vec::from_iter(found.collect::<BTreeSet<u32>>())
+    let candidates = codes_near_total_words.into_iter().chain(odd);
+    let totals = candidates.filter(|code| likeness(text(*code)).is_some());
+    Vec::from_iter(totals.collect::<BTreeSet<u32>>())
 }
 
 /// Returns the first codes from the place of a word in a sorted dictionary.
@@ -313,22 +313,24 @@ fn sum_row(codes: &Codes, amounts: &[Amount]) -> Option<u32> {
     let is_sum = |row: &usize| {
         // Nearly every column is settled here, without a pass over its rows.
         let is_extreme = |code: &u32| *code == 0 || *code as usize + 1 == amounts.len();
-        let own = codes.get(*row).filter(is_extreme).and_then(|code| amounts.get(code as usize));
-        own.is_some_and(|own| {
-            let mut all: Amount = 0;
-            let mut count: usize = 0;
+        let candidate =
+            codes.get(*row).filter(is_extreme).and_then(|code| amounts.get(code as usize));
+        candidate.is_some_and(|candidate| {
+            let mut column_sum: Amount = 0;
+            let mut nonzero_count: usize = 0;
             for amount in codes.iter().filter_map(|code| amounts.get(code as usize)) {
-                all = all.wrapping_add(*amount);
-                count += usize::from(*amount != 0);
+                column_sum = column_sum.wrapping_add(*amount);
+                nonzero_count += usize::from(*amount != 0);
             }
-            let size = own.unsigned_abs();
-            let error = all.wrapping_sub(*own).abs_diff(*own);
-            count > PARTS_MIN && size >= SUM_MIN && error <= size / ACCURACY
+            let magnitude = candidate.unsigned_abs();
+            let error = column_sum.wrapping_sub(*candidate).abs_diff(*candidate);
+            nonzero_count > PARTS_MIN && magnitude >= SUM_MIN && error <= magnitude / ACCURACY
         })
     };
 
-    let ends = [codes.iter().rposition(has_number)?, codes.iter().position(has_number)?];
-    ends.into_iter().find(is_sum)?.try_into().ok()
+    let last_and_first_rows =
+        [codes.iter().rposition(has_number)?, codes.iter().position(has_number)?];
+    last_and_first_rows.into_iter().find(is_sum)?.try_into().ok()
 }
 
 impl Column {

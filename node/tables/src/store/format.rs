@@ -332,11 +332,17 @@ impl ColumnHead {
         let Extent { values, coded_rows, rest, amount_width, .. } = self.extent;
         let coded_rows = coded_rows as usize;
         let has_amounts = amount_width > 0;
-        self.ranked.checked_add(self.odd).is_some_and(|count| count <= values)
-            && (coded_rows == rows || (coded_rows < rows && rest < values))
+        let needs_amounts = self.kind == Kind::Number && self.ranked > PARSED_NUMBERS_MAX;
+        let classes_fit_dictionary =
+            self.ranked.checked_add(self.odd).is_some_and(|count| count <= values);
+        let every_row_has_code = coded_rows == rows || (coded_rows < rows && rest < values);
+        let may_be_unsorted = !self.kind.has_ranks() && values <= *UNSORTED_VALUES.end();
+
+        classes_fit_dictionary
+            && every_row_has_code
             && [0, 4, 8, 16].contains(&amount_width)
-            && has_amounts == (self.kind == Kind::Number && self.ranked > PARSED_NUMBERS_MAX)
-            && (!self.is_unsorted || (!self.kind.has_ranks() && values <= *UNSORTED_VALUES.end()))
+            && has_amounts == needs_amounts
+            && (!self.is_unsorted || may_be_unsorted)
             && self.facts.distinct == values
             && self.facts.days.as_ref().is_none_or(|days| days.is_sound(self.ranked))
             && self.facts.value_type.scale().is_none_or(|scale| scale <= EXACT_DIGITS_MAX)
@@ -380,31 +386,31 @@ impl Layout {
             return Err(Damaged::Form.into());
         }
 
-        let read_length = |at: u64| {
-            let mut length = [0; 8];
-            storage.read_at(at, &mut length).map(|()| u64::from_le_bytes(length))
+        let read_length = |offset: u64| {
+            let mut bytes = [0; 8];
+            storage.read_at(offset, &mut bytes).map(|()| u64::from_le_bytes(bytes))
         };
         // The head's length takes eight bytes. A streamed table has its head and that length last.
-        let body = range.start + beginning.len() as u64 + 8;
-        let mut length = read_length(body - 8)?;
-        let is_streamed = length == STREAMED;
-        let end = range.end.saturating_sub(if is_streamed { 8 } else { 0 });
+        let body_start = range.start + beginning.len() as u64 + 8;
+        let mut head_length = read_length(body_start - 8)?;
+        let is_streamed = head_length == STREAMED;
+        let body_end = range.end.saturating_sub(if is_streamed { 8 } else { 0 });
         if is_streamed {
-            length = read_length(end)?;
+            head_length = read_length(body_end)?;
         }
-        let head_bytes = usize::try_from(length).unwrap_or(usize::MAX);
-        if head_bytes > STORED_HEAD_BYTES_MAX || length > end.saturating_sub(body) {
+        let head_bytes = usize::try_from(head_length).unwrap_or(usize::MAX);
+        if head_bytes > STORED_HEAD_BYTES_MAX || head_length > body_end.saturating_sub(body_start) {
             return Err(Damaged::Content.into());
         }
 
-        let (head_at, arrays) = if is_streamed {
-            (end - length, body..end - length)
+        let (head_start, arrays) = if is_streamed {
+            (body_end - head_length, body_start..body_end - head_length)
         } else {
-            (body, body + length..end)
+            (body_start, body_start + head_length..body_end)
         };
 
         let mut json = vec![0; head_bytes];
-        storage.read_at(head_at, &mut json)?;
+        storage.read_at(head_start, &mut json)?;
         let head: Head<Fields> = serde_json::from_slice(&json).map_err(|_| Damaged::Content)?;
         let Head { table: Fields(mut outline), schema, columns, part_ends, copies_bytes } = head;
         let rows = core::mem::take(&mut outline.rows);
@@ -418,10 +424,10 @@ impl Layout {
 
         let mut fields = Vec::new();
         let mut extents = Vec::new();
-        let mut at = arrays.start;
+        let mut offset = arrays.start;
         for (index, column) in columns.into_iter().enumerate() {
-            let extent = Extent { start: at, is_text_first: is_streamed, ..column.extent };
-            at = extent.end();
+            let extent = Extent { start: offset, is_text_first: is_streamed, ..column.extent };
+            offset = extent.end();
             let mut field = column.into_field();
             field.column.maps_to =
                 schema.columns.get(index).and_then(|stated| stated.maps_to.clone());
@@ -430,10 +436,10 @@ impl Layout {
             extents.push(extent);
         }
 
-        if at.checked_add(copies_bytes.unwrap_or(0)) != Some(arrays.end) {
+        if offset.checked_add(copies_bytes.unwrap_or(0)) != Some(arrays.end) {
             return Err(Damaged::Content.into());
         }
-        let copies = if copies_bytes.is_some() { at..arrays.end } else { 0..0 };
+        let copies = if copies_bytes.is_some() { offset..arrays.end } else { 0..0 };
         let ranking_cache = RankingCache::default();
         Ok(Self {
             outline,

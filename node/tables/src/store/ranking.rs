@@ -145,8 +145,8 @@ impl Cells<'_> {
 
         let texts = self.values(&self.spans(&codes));
         let mut places = vec![0; codes.len()];
-        for (number, place) in self.sorted_numbers(&texts).into_iter().zip(0..) {
-            if let Some(slot) = places.get_mut(number as usize) {
+        for (index, place) in self.indices_in_text_order(&texts).into_iter().zip(0..) {
+            if let Some(slot) = places.get_mut(index as usize) {
                 *slot = place;
             }
         }
@@ -171,8 +171,10 @@ impl Cells<'_> {
                 }
             });
 
-            for (number, place) in self.sorted_numbers(&texts).into_iter().zip(&mut next_place) {
-                let code = codes.get(number as usize);
+            for (index, place) in
+                self.indices_in_text_order(&texts).into_iter().zip(&mut next_place)
+            {
+                let code = codes.get(index as usize);
                 if let Some(slot) = code.and_then(|code| places.get_mut(*code as usize)) {
                     *slot = place;
                 }
@@ -184,13 +186,14 @@ impl Cells<'_> {
     /// Returns the bucket of each ranked code, and the size of each bucket. If all values fit in
     /// one batch, they are in bucket 0 and the first list is empty.
     fn divide_into_buckets(&self) -> (Vec<u8>, Vec<BatchSize>) {
-        let whole = BatchSize { values: self.column.ranked as usize, bytes: self.text_bytes() };
-        if whole.fits() {
-            return (Vec::new(), vec![whole]);
+        let column_size =
+            BatchSize { values: self.column.ranked as usize, bytes: self.text_bytes() };
+        if column_size.fits() {
+            return (Vec::new(), vec![column_size]);
         }
 
         let bounds = self.bucket_bounds();
-        let mut bucket_of_code = Vec::with_capacity(whole.values);
+        let mut bucket_of_code = Vec::with_capacity(column_size.values);
         let mut sizes = vec![BatchSize::default(); bounds.len() + 1];
         self.each(0..self.column.ranked, |_, text| {
             let is_below = |bound: &String| {
@@ -215,13 +218,13 @@ impl Cells<'_> {
         codes.dedup();
 
         let sample = self.values(&self.spans(&codes));
-        let sorted = self.sorted_numbers(&sample);
+        let sorted = self.indices_in_text_order(&sample);
         let bounds = sorted.into_iter().step_by(SAMPLED_PER_BUCKET);
         bounds.map(|number| sample.text(number).to_owned()).collect()
     }
 
     /// Returns the numbers of some of the column's texts, in its order.
-    fn sorted_numbers(&self, texts: &Values) -> Vec<u32> {
+    fn indices_in_text_order(&self, texts: &Values) -> Vec<u32> {
         let mut numbers = (0..texts.len()).collect();
         self.column.sort_texts(&mut numbers, |number| texts.text(number));
         numbers

@@ -196,28 +196,28 @@ impl<'t> Scan<'t> {
         while let Some((first, others)) = ranges.split_first() {
             let start = first.start;
             let mut end = first.end;
-            let mut count = 1;
+            let mut range_count = 1;
             // Ranges that are close together are fetched in one read.
             for range in others {
                 if range.start > end + GAP_BYTES || range.end > start + READ_BYTES {
                     break;
                 }
                 end = end.max(range.end);
-                count += 1;
+                range_count += 1;
             }
 
             let bytes = self.read(base + start..base + end, &mut buffer);
-            let within = |at: u64| usize::try_from(at.checked_sub(start)?).ok();
-            let (now, later) = ranges.split_at(count);
-            for range in now {
-                let part = within(range.start).zip(within(range.end));
+            let offset_in_buffer = |offset: u64| usize::try_from(offset.checked_sub(start)?).ok();
+            let (fetched_ranges, remaining_ranges) = ranges.split_at(range_count);
+            for range in fetched_ranges {
+                let part = offset_in_buffer(range.start).zip(offset_in_buffer(range.end));
                 let part = part.and_then(|(start, end)| bytes.get(start..end));
                 if part.is_none() {
                     self.fail(Damaged::Content);
                 }
                 visit(part.unwrap_or_default());
             }
-            ranges = later;
+            ranges = remaining_ranges;
         }
     }
 
@@ -329,18 +329,18 @@ impl<'s> Cells<'s> {
     /// the read fails.
     pub(crate) fn run(&self, codes: Range<u32>, bytes_max: u32) -> Values {
         let (start, mut ends) = self.ends(codes);
-        let fitting = ends.partition_point(|end| end - start <= bytes_max);
-        ends.truncate(fitting.max(1));
+        let fitting_values = ends.partition_point(|end| end - start <= bytes_max);
+        ends.truncate(fitting_values.max(1));
         let (Some(extent), Some(end)) = (self.extent, ends.last()) else {
             return Values::default();
         };
         let mut bytes = Vec::new();
-        let at = |offset: u32| extent.text_at() + u64::from(offset);
-        let text = self.scan.read(at(start)..at(*end), &mut bytes);
+        let file_offset = |offset: u32| extent.text_at() + u64::from(offset);
+        let text = self.scan.read(file_offset(start)..file_offset(*end), &mut bytes);
         for end in &mut ends {
             *end -= start;
         }
-        self.validated(text, ends)
+        self.validate_values(text, ends)
     }
 
     /// Returns the length of the longest value.
@@ -368,9 +368,11 @@ impl<'s> Cells<'s> {
             Some(extent) if !codes.is_empty() => extent,
             _ => return (0, Vec::new()),
         };
-        let at = |code: u32| extent.ends_at() + 4 * u64::from(code);
+        let file_offset = |code: u32| extent.ends_at() + 4 * u64::from(code);
         let mut buffer = Vec::new();
-        let bytes = self.scan.read(at(codes.start.saturating_sub(1))..at(codes.end), &mut buffer);
+        let bytes = self
+            .scan
+            .read(file_offset(codes.start.saturating_sub(1))..file_offset(codes.end), &mut buffer);
         let mut ends = bytes.as_chunks().0.iter().copied().map(u32::from_le_bytes);
         let start = if codes.start == 0 { 0 } else { ends.next().unwrap_or(0) };
         let ends: Vec<u32> = ends.collect();
@@ -385,7 +387,7 @@ impl<'s> Cells<'s> {
     }
 
     /// Returns a span if it lies within the text of the values.
-    fn checked(&self, span: Range<u64>) -> Range<u64> {
+    fn checked_span(&self, span: Range<u64>) -> Range<u64> {
         if span.start <= span.end && span.end <= self.text_bytes() as u64 {
             return span;
         }
@@ -396,15 +398,20 @@ impl<'s> Cells<'s> {
     /// Returns where the values with these sorted codes lie in the text of all values.
     pub(crate) fn spans(&self, codes: &[u32]) -> Vec<Range<u64>> {
         let Some(extent) = self.extent else {
-            let end = |code: u32| self.column.values.ends.get(code as usize).copied().unwrap_or(0);
-            let span = |code: &u32| code.checked_sub(1).map_or(0, end).into()..end(*code).into();
+            let end_offset =
+                |code: u32| self.column.values.ends.get(code as usize).copied().unwrap_or(0);
+            let span = |code: &u32| {
+                code.checked_sub(1).map_or(0, end_offset).into()..end_offset(*code).into()
+            };
             return codes.iter().map(span).collect();
         };
 
-        if let Some(covering) = dense(codes) {
+        if let Some(covering) = covering_range_if_dense(codes) {
             let (start, ends) = self.ends(covering.clone());
-            let end = |at: u32| ends.get(at as usize).copied().unwrap_or(start);
-            let span = |at: u32| at.checked_sub(1).map_or(start, end).into()..end(at).into();
+            let end_offset = |index: u32| ends.get(index as usize).copied().unwrap_or(start);
+            let span = |index: u32| {
+                index.checked_sub(1).map_or(start, end_offset).into()..end_offset(index).into()
+            };
             return codes.iter().map(|code| span(code - covering.start)).collect();
         }
 
@@ -414,7 +421,8 @@ impl<'s> Cells<'s> {
         let mut spans = Vec::with_capacity(codes.len());
         self.scan.gather(extent.ends_at(), &ranges, |bytes| {
             let (start, end) = bytes.split_at(bytes.len().saturating_sub(4));
-            spans.push(self.checked(little(start).into()..little(end).into()));
+            let span: Range<u64> = little_endian_u32(start).into()..little_endian_u32(end).into();
+            spans.push(self.checked_span(span));
         });
         spans
     }
@@ -447,16 +455,16 @@ impl<'s> Cells<'s> {
             self.scan.gather(extent.text_at(), spans, add);
         } else {
             let text = self.column.values.text.as_bytes();
-            let at = |at| usize::try_from(at).ok();
-            let part = |span: &Range<u64>| text.get(at(span.start)?..at(span.end)?);
+            let to_index = |offset| usize::try_from(offset).ok();
+            let bytes_of = |span: &Range<u64>| text.get(to_index(span.start)?..to_index(span.end)?);
             for span in spans {
-                add(part(span).unwrap_or_default());
+                add(bytes_of(span).unwrap_or_default());
             }
         }
-        self.validated(&text, ends)
+        self.validate_values(&text, ends)
     }
 
-    fn validated(&self, text: &[u8], ends: Vec<u32>) -> Values {
+    fn validate_values(&self, text: &[u8], ends: Vec<u32>) -> Values {
         match simdutf8::basic::from_utf8(text) {
             Ok(text) if ends.iter().all(|end| text.is_char_boundary(*end as usize)) => {
                 Values { text: text.to_owned(), ends }
@@ -479,10 +487,12 @@ impl<'s> Cells<'s> {
 
         let end = rows.end.min(extent.coded_rows as usize);
         let width = extent.code_width();
-        let at = |row: usize| extent.codes_at() + row as u64 * u64::from(width);
+        let file_offset = |row: usize| extent.codes_at() + row as u64 * u64::from(width);
         let mut buffer = Vec::new();
         for start in (rows.start..end).step_by(BLOCK) {
-            let bytes = self.scan.read(at(start)..at(end.min(start + BLOCK)), &mut buffer);
+            let bytes = self
+                .scan
+                .read(file_offset(start)..file_offset(end.min(start + BLOCK)), &mut buffer);
             match width {
                 1 => codes.extend(bytes.iter().copied().map(u32::from)),
                 2 => codes.extend(
@@ -493,7 +503,9 @@ impl<'s> Cells<'s> {
         }
 
         // The fold has no early exit, so that it can be vectorised.
-        if codes.iter().fold(0, |any, code| any | u32::from(*code >= extent.values)) > 0 {
+        let has_unknown_code =
+            codes.iter().fold(0, |any, code| any | u32::from(*code >= extent.values)) > 0;
+        if has_unknown_code {
             self.scan.fail(Damaged::Content);
             codes.clear();
         }
@@ -503,7 +515,7 @@ impl<'s> Cells<'s> {
     /// Replaces `codes` with the codes at some positions in a block of rows.
     pub(crate) fn codes_in(&self, block: Range<usize>, positions: &[u32], codes: &mut Vec<u32>) {
         self.codes(block, codes);
-        keep(codes, positions);
+        keep_positions(codes, positions);
     }
 
     /// Returns the codes of these sorted rows.
@@ -512,24 +524,26 @@ impl<'s> Cells<'s> {
             return rows.iter().map(|row| self.column.code(*row as usize)).collect();
         };
 
-        if let Some(all) = dense(rows) {
+        if let Some(covering) = covering_range_if_dense(rows) {
             let mut codes = Vec::new();
-            self.codes(all.start as usize..all.end as usize, &mut codes);
-            if rows.iter().copied().eq(all.clone()) {
+            self.codes(covering.start as usize..covering.end as usize, &mut codes);
+            if rows.iter().copied().eq(covering.clone()) {
                 return codes;
             }
             return rows
                 .iter()
-                .map(|row| codes.get((row - all.start) as usize).copied().unwrap_or(extent.rest))
+                .map(|row| {
+                    codes.get((row - covering.start) as usize).copied().unwrap_or(extent.rest)
+                })
                 .collect();
         }
 
         let width = u64::from(extent.code_width());
-        let coded = rows.iter().take_while(|row| **row < extent.coded_rows);
+        let stored_rows = rows.iter().take_while(|row| **row < extent.coded_rows);
         let ranges: Vec<_> =
-            coded.map(|row| u64::from(*row) * width..u64::from(*row + 1) * width).collect();
+            stored_rows.map(|row| u64::from(*row) * width..u64::from(*row + 1) * width).collect();
         let mut codes = Vec::with_capacity(rows.len());
-        self.scan.gather(extent.codes_at(), &ranges, |bytes| codes.push(little(bytes)));
+        self.scan.gather(extent.codes_at(), &ranges, |bytes| codes.push(little_endian_u32(bytes)));
         if codes.iter().any(|code| *code >= extent.values) {
             self.scan.fail(Damaged::Content);
         }
@@ -559,37 +573,42 @@ impl<'s> Cells<'s> {
         let Some(extent) = self.extent else { return };
         let end = block.end.min(extent.coded_rows as usize);
         let width = extent.amount_width;
-        let at = |row: usize| extent.amounts_at() + row as u64 * u64::from(width);
+        let file_offset = |row: usize| extent.amounts_at() + row as u64 * u64::from(width);
         let mut buffer = Vec::new();
-        let bytes = self.scan.read(at(block.start.min(end))..at(end), &mut buffer);
+        let bytes =
+            self.scan.read(file_offset(block.start.min(end))..file_offset(end), &mut buffer);
         match width {
-            4 => widen(bytes, positions, amounts, |chunk| i32::from_le_bytes(chunk).into()),
-            8 => widen(bytes, positions, amounts, |chunk| i64::from_le_bytes(chunk).into()),
-            _ => widen(bytes, positions, amounts, i128::from_le_bytes),
+            4 => {
+                decode_amounts(bytes, positions, amounts, |chunk| i32::from_le_bytes(chunk).into());
+            }
+            8 => {
+                decode_amounts(bytes, positions, amounts, |chunk| i64::from_le_bytes(chunk).into());
+            }
+            _ => decode_amounts(bytes, positions, amounts, i128::from_le_bytes),
         }
     }
 
     /// Returns the stored amounts of these sorted rows.
     pub(crate) fn amounts_at(&self, mut rows: &[u32]) -> Vec<Amount> {
-        let mut all = Vec::new();
-        let mut amounts = Vec::new();
+        let mut all_amounts = Vec::new();
+        let mut batch_amounts = Vec::new();
         while let Some(&first) = rows.first() {
-            let near;
-            (near, rows) =
+            let nearby_rows;
+            (nearby_rows, rows) =
                 rows.split_at(rows.partition_point(|row| ((row - first) as usize) < 4 * BLOCK));
-            let positions: Vec<u32> = near.iter().map(|row| row - first).collect();
+            let positions: Vec<u32> = nearby_rows.iter().map(|row| row - first).collect();
             self.amounts_in(
-                first as usize..near.last().map_or(0, |last| *last as usize + 1),
+                first as usize..nearby_rows.last().map_or(0, |last| *last as usize + 1),
                 &positions,
-                &mut amounts,
+                &mut batch_amounts,
             );
-            if all.is_empty() {
-                core::mem::swap(&mut all, &mut amounts);
+            if all_amounts.is_empty() {
+                core::mem::swap(&mut all_amounts, &mut batch_amounts);
             } else {
-                all.append(&mut amounts);
+                all_amounts.append(&mut batch_amounts);
             }
         }
-        all
+        all_amounts
     }
 
     /// Calls `visit` with the code of each of these rows, in the order of the file.
@@ -614,14 +633,17 @@ impl<'s> Cells<'s> {
             return;
         }
         let mut codes = Vec::new();
-        let skipped = self.blocks_without(wanted);
+        let skipped_blocks = self.blocks_without(wanted);
         rows.narrow(BLOCK, |block, words| {
-            if u32::try_from(block.start / BLOCK).is_ok_and(|number| skipped.contains(number)) {
+            if u32::try_from(block.start / BLOCK)
+                .is_ok_and(|number| skipped_blocks.contains(number))
+            {
                 return words.fill(0);
             }
             self.codes(block, &mut codes);
-            let live = words.iter_mut().zip(codes.chunks(64)).filter(|(word, _)| **word != 0);
-            for (word, codes) in live {
+            let words_with_rows =
+                words.iter_mut().zip(codes.chunks(64)).filter(|(word, _)| **word != 0);
+            for (word, codes) in words_with_rows {
                 let bits = codes.iter().rev().map(|code| u64::from(wanted.contains(*code)));
                 *word &= bits.fold(0, |mask, bit| mask << 1 | bit);
             }
@@ -630,13 +652,13 @@ impl<'s> Cells<'s> {
 }
 
 /// Returns the range of some sorted numbers, if reading all of it is quicker than finding each.
-fn dense(sorted: &[u32]) -> Option<Range<u32>> {
+fn covering_range_if_dense(sorted: &[u32]) -> Option<Range<u32>> {
     let all = *sorted.first()?..sorted.last()?.checked_add(1)?;
     (all.len() <= (16 * sorted.len()).min(64 * BLOCK)).then_some(all)
 }
 
 /// Keeps the items at these ascending positions.
-fn keep(items: &mut Vec<u32>, positions: &[u32]) {
+fn keep_positions(items: &mut Vec<u32>, positions: &[u32]) {
     if positions.len() < items.len() {
         for (to, from) in positions.iter().enumerate() {
             items.swap(to, *from as usize);
@@ -645,7 +667,7 @@ fn keep(items: &mut Vec<u32>, positions: &[u32]) {
     }
 }
 
-fn widen<const WIDTH: usize>(
+fn decode_amounts<const WIDTH: usize>(
     bytes: &[u8],
     positions: &[u32],
     amounts: &mut Vec<Amount>,
@@ -653,21 +675,22 @@ fn widen<const WIDTH: usize>(
 ) {
     let stored = bytes.as_chunks().0;
     // The least value of the stored width marks a row without an amount.
-    let none = Amount::MIN >> (128 - 8 * WIDTH);
-    let is_whole = positions.len() == stored.len()
+    let missing_marker = Amount::MIN >> (128 - 8 * WIDTH);
+    let wants_every_row = positions.len() == stored.len()
         && positions.last().is_some_and(|last| (*last as usize) < stored.len());
-    if is_whole {
+    if wants_every_row {
         let decoded = stored.iter().copied().map(decode);
-        return amounts
-            .extend(decoded.map(|amount| if amount == none { NO_AMOUNT } else { amount }));
+        return amounts.extend(
+            decoded.map(|amount| if amount == missing_marker { NO_AMOUNT } else { amount }),
+        );
     }
     amounts.extend(positions.iter().map(|position| {
         let amount = stored.get(*position as usize).map(|bytes| decode(*bytes));
-        amount.filter(|amount| *amount != none).unwrap_or(NO_AMOUNT)
+        amount.filter(|amount| *amount != missing_marker).unwrap_or(NO_AMOUNT)
     }));
 }
 
 /// Reads a little-endian number of up to four bytes.
-fn little(bytes: &[u8]) -> u32 {
+fn little_endian_u32(bytes: &[u8]) -> u32 {
     bytes.iter().rev().fold(0, |number, byte| number << 8 | u32::from(*byte))
 }

@@ -89,20 +89,21 @@ fn bits(bytes: &[u8], is_wanted: impl Fn(u8) -> bool) -> u64 {
 pub(crate) fn digit_bits(bytes: &[u8]) -> Option<u64> {
     const EACH: u64 = u64::from_le_bytes([1; 8]);
     // Digits become 0 to 9, and adding 0x76 carries into the top bit of a byte from 10 on.
-    let of_word = |word: &[u8; 8]| {
+    let digit_bits_of_word = |word: &[u8; 8]| {
         let values = u64::from_le_bytes(*word) ^ (EACH * 0x30);
         gather((!(((values & (EACH * 0x7f)) + EACH * 0x76) | values) >> 7) & EACH)
     };
     if bytes.len() > BLOCK {
         return None;
     }
-    let Some(last) = bytes.last_chunk() else {
+    let Some(last_word) = bytes.last_chunk() else {
         return Some(bits(bytes, |byte| byte.is_ascii_digit()));
     };
     let words = bytes.as_chunks::<8>().0.iter();
     // The last eight bytes may overlap the whole words.
     Some(
-        words.rfold(0, |bits, word| bits << 8 | of_word(word)) | of_word(last) << (bytes.len() - 8),
+        words.rfold(0, |bits, word| bits << 8 | digit_bits_of_word(word))
+            | digit_bits_of_word(last_word) << (bytes.len() - 8),
     )
 }
 

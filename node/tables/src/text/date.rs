@@ -70,11 +70,11 @@ pub(crate) fn span(text: &str, month_first: bool) -> Option<Span> {
 }
 
 fn other_than_iso(text: &str, month_first: bool) -> Option<Span> {
-    if let Some(whole) = number(text, 8..=8) {
-        let (year, month, day) = compact(whole)?;
+    if let Some(yyyymmdd) = number(text, 8..=8) {
+        let (year, month, day) = split_compact_date(yyyymmdd)?;
         return Some(Span::of_days(days(year, month, day)?, 1));
     }
-    numeric(text, month_first).or_else(|| zoned_day(text)).or_else(|| names::span(text))
+    parse_numeric_date(text, month_first).or_else(|| zoned_day(text)).or_else(|| names::span(text))
 }
 
 /// Returns whether a text is a date in the usual form of ISO 8601, which has no other reading.
@@ -92,8 +92,8 @@ fn zoned_day(text: &str) -> Option<Span> {
     }
 }
 
-/// Parses `2024-03-31` and `2024-03-31T11:22:33Z` quickly. The result is that of [`numeric`], which
-/// also reads all other forms.
+/// Parses `2024-03-31` and `2024-03-31T11:22:33Z` quickly. The result is that of
+/// [`parse_numeric_date`], which also reads all other forms.
 #[inline]
 fn iso(text: &str) -> Option<Span> {
     let (&[y0, y1, y2, y3, b'-', m0, m1, b'-', d0, d1], time) =
@@ -117,15 +117,17 @@ fn two_digits(pair: [u8; 2]) -> Option<i64> {
     (tens < 10 && ones < 10).then(|| i64::from(tens) * 10 + i64::from(ones))
 }
 
-fn numeric(text: &str, month_first: bool) -> Option<Span> {
+fn parse_numeric_date(text: &str, month_first: bool) -> Option<Span> {
     if !text.starts_with(|first: char| first.is_ascii_digit()) {
         return None;
     }
     let (date, time) = match text.bytes().position(|byte| matches!(byte, b'T' | b' ')) {
-        Some(at) => (text.get(..at)?, text.get(at + 1..)),
+        Some(separator) => (text.get(..separator)?, text.get(separator + 1..)),
         None => (text, None),
     };
-    let span = day(date, month_first).map(|day| Span::of_days(day, 1)).or_else(|| period(date))?;
+    let span = parse_day(date, month_first)
+        .map(|day| Span::of_days(day, 1))
+        .or_else(|| parse_period(date))?;
     time.map_or(Some(span), |time| span.at(time))
 }
 
@@ -159,21 +161,21 @@ fn digits(bytes: &[u8]) -> Option<i64> {
 }
 
 /// Reads a day: `2024-03-31`, `20240331`, `31/3/2024`, `31.03.2024`.
-fn day(text: &str, month_first: bool) -> Option<i64> {
-    let (year, month, day) = parts(text, month_first)?;
+fn parse_day(text: &str, month_first: bool) -> Option<i64> {
+    let (year, month, day) = parse_year_month_day(text, month_first)?;
     days(year, month, day)
 }
 
 /// Splits `20240331` into its year, month and day.
-fn compact(whole: i64) -> Option<(i64, i64, i64)> {
-    let year = whole / 10_000;
-    (1800..=2200).contains(&year).then_some((year, whole / 100 % 100, whole % 100))
+fn split_compact_date(yyyymmdd: i64) -> Option<(i64, i64, i64)> {
+    let year = yyyymmdd / 10_000;
+    (1800..=2200).contains(&year).then_some((year, yyyymmdd / 100 % 100, yyyymmdd % 100))
 }
 
 /// Returns the year, the month and the day in a text, without checking that the date exists.
-fn parts(text: &str, month_first: bool) -> Option<(i64, i64, i64)> {
+fn parse_year_month_day(text: &str, month_first: bool) -> Option<(i64, i64, i64)> {
     let Some(mark) = text.bytes().find(|mark| matches!(mark, b'-' | b'/' | b'.')) else {
-        return compact(number(text, 8..=8)?);
+        return split_compact_date(number(text, 8..=8)?);
     };
     let mut parts = text.split([char::from(mark)]);
     let (Some(first), Some(second), Some(third), None) =
@@ -203,10 +205,10 @@ pub(crate) fn plain(text: &str, month_first: bool) -> Option<String> {
 
 /// Reads a month, a quarter or a week: `2024-03`, `2024M03`, `2024K1`, `2024-Q1`,
 /// `2024-W11`, `2024V11`.
-fn period(text: &str) -> Option<Span> {
+fn parse_period(text: &str) -> Option<Span> {
     let year = number(text.get(..4)?, 4..=4)?;
     let rest = text.get(4..)?;
-    let (has_mark, rest) = match rest.strip_prefix('-') {
+    let (has_hyphen, rest) = match rest.strip_prefix('-') {
         Some(rest) => (true, rest),
         None => (false, rest),
     };
@@ -220,10 +222,11 @@ fn period(text: &str) -> Option<Span> {
         'W' | 'w' | 'V' | 'v' => {
             let week = number(rest.get(1..)?, 1..=2).filter(|week| (1..=53).contains(week))?;
             // Week 53 is accepted in every year, so the weeks are counted from the first.
-            let first = Date::from_iso_week_date(year.try_into().ok()?, 1, Weekday::Monday).ok()?;
-            Some(Span::of_days((first - EPOCH).whole_days() + (week - 1) * 7, 7))
+            let first_monday =
+                Date::from_iso_week_date(year.try_into().ok()?, 1, Weekday::Monday).ok()?;
+            Some(Span::of_days((first_monday - EPOCH).whole_days() + (week - 1) * 7, 7))
         }
-        _ if has_mark => Span::of_months(year, number(rest, 2..=2)?, 1),
+        _ if has_hyphen => Span::of_months(year, number(rest, 2..=2)?, 1),
         _ => None,
     }
 }
@@ -286,28 +289,29 @@ fn usual_time_of_day(text: &str) -> Option<(i64, i64)> {
 /// Parses `11:22`, `11:22:33.5+02:00`, `11:22Z` or `3:04 PM` into the seconds since midnight and
 /// the offset of the time zone.
 fn time_of_day(text: &str) -> Option<(i64, i64)> {
-    for (suffix, noon) in [("AM", 0), ("am", 0), ("PM", DAY / 2), ("pm", DAY / 2)] {
+    for (suffix, half_day) in [("AM", 0), ("am", 0), ("PM", DAY / 2), ("pm", DAY / 2)] {
         if let Some(time) = text.strip_suffix(suffix) {
-            let seconds = seconds(time).filter(|seconds| (3_600..13 * 3_600).contains(seconds))?;
-            return Some((seconds % (DAY / 2) + noon, 0));
+            let seconds = seconds_since_midnight(time)
+                .filter(|seconds| (3_600..13 * 3_600).contains(seconds))?;
+            return Some((seconds % (DAY / 2) + half_day, 0));
         }
     }
     let (time, offset) = if let Some(time) = text.strip_suffix(['Z', 'z']) {
         (time, 0)
-    } else if let Some(at) = text.rfind(['+', '-']) {
-        let zone = text.get(at + 1..)?.replace(':', "");
+    } else if let Some(sign_position) = text.rfind(['+', '-']) {
+        let zone = text.get(sign_position + 1..)?.replace(':', "");
         let zone = number(&zone, 2..=4)?;
         let minutes = if zone < 100 { zone * 60 } else { zone / 100 * 60 + zone % 100 };
-        let is_west = text.get(at..)?.starts_with('-');
-        (text.get(..at)?, if is_west { -minutes * 60 } else { minutes * 60 })
+        let is_west = text.get(sign_position..)?.starts_with('-');
+        (text.get(..sign_position)?, if is_west { -minutes * 60 } else { minutes * 60 })
     } else {
         (text, 0)
     };
-    Some((seconds(time)?, offset))
+    Some((seconds_since_midnight(time)?, offset))
 }
 
 /// Parses a time without a zone into the seconds since midnight.
-fn seconds(time: &str) -> Option<i64> {
+fn seconds_since_midnight(time: &str) -> Option<i64> {
     let mut parts = time.trim_end().split([':']);
     let hours = number(parts.next()?, 1..=2).filter(|hours| *hours <= 24)?;
     let minutes = number(parts.next()?, 2..=2).filter(|minutes| *minutes < 60)?;
@@ -370,7 +374,7 @@ mod tests {
             for day in ["2024-02-29T", "0001-01-01 ", "2023-02-29T", "2024-1x-01 ", "2024-12-31"] {
                 let text = format!("{day}{time}");
                 let Some(fast) = iso(&text) else { continue };
-                assert_eq!(Some(fast), numeric(&text, DAY_FIRST), "{text}");
+                assert_eq!(Some(fast), parse_numeric_date(&text, DAY_FIRST), "{text}");
                 compared += 1;
             }
         }

@@ -21,11 +21,11 @@ const MINUS: [char; 3] = ['-', '\u{2212}', '–'];
 pub(crate) fn plain(text: &str, decimal_comma: bool) -> Option<String> {
     let text = trim(text);
     let text = text.strip_suffix('%').map_or(text, str::trim_end);
-    let (decimal, other) = if decimal_comma { (',', '.') } else { ('.', ',') };
+    let (decimal_mark, other_mark) = if decimal_comma { (',', '.') } else { ('.', ',') };
 
     // Some ledgers put the sign last. After a whole number, as in `1990-`, it may mean "since".
-    let behind = text.strip_suffix('-').filter(|rest| rest.contains(decimal));
-    let (sign, text) = match text.strip_prefix(MINUS).or(behind) {
+    let before_trailing_minus = text.strip_suffix('-').filter(|rest| rest.contains(decimal_mark));
+    let (sign, text) = match text.strip_prefix(MINUS).or(before_trailing_minus) {
         Some(rest) => ("-", rest.trim_start_matches([' ', '\u{a0}'])),
         None => ("", text.strip_prefix('+').unwrap_or(text)),
     };
@@ -37,9 +37,9 @@ pub(crate) fn plain(text: &str, decimal_comma: bool) -> Option<String> {
         Some((text, exponent)) => (text, Some(exponent)),
         None => (text, None),
     };
-    let (whole, decimals) = match text.split_once(decimal) {
+    let (integer_part, decimals) = match text.split_once(decimal_mark) {
         Some((_, "")) => return None,
-        Some((whole, decimals)) => (whole, decimals),
+        Some((integer_part, decimals)) => (integer_part, decimals),
         None => (text, ""),
     };
     let all_digits = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
@@ -49,14 +49,14 @@ pub(crate) fn plain(text: &str, decimal_comma: bool) -> Option<String> {
 
     let mut number = String::with_capacity(text.len() + 4);
     number.push_str(sign);
-    if whole.is_empty() {
+    if integer_part.is_empty() {
         number.push('0');
-    } else if all_digits(whole) {
+    } else if all_digits(integer_part) {
         // JSON does not allow leading zeros.
-        let short = whole.trim_start_matches('0');
-        number.push_str(if short.is_empty() { "0" } else { short });
+        let significant = integer_part.trim_start_matches('0');
+        number.push_str(if significant.is_empty() { "0" } else { significant });
     } else {
-        push_groups(whole, other, &mut number)?;
+        push_groups(integer_part, other_mark, &mut number)?;
     }
     if !decimals.is_empty() {
         number.push('.');
@@ -79,18 +79,18 @@ pub(crate) fn plain(text: &str, decimal_comma: bool) -> Option<String> {
 }
 
 /// Adds digits that are grouped by thousands, all by the same mark.
-fn push_groups(text: &str, other: char, number: &mut String) -> Option<()> {
+fn push_groups(text: &str, other_mark: char, number: &mut String) -> Option<()> {
     let mark = text.chars().find(|character| !character.is_ascii_digit())?;
-    if mark != other && !GROUP_MARKS.contains(&mark) {
+    if mark != other_mark && !GROUP_MARKS.contains(&mark) {
         return None;
     }
     for (index, group) in text.split(mark).enumerate() {
-        let fits = if index == 0 {
+        let has_group_length = if index == 0 {
             (1..=3).contains(&group.len()) && !group.starts_with('0')
         } else {
             group.len() == 3
         };
-        if !fits || !group.bytes().all(|byte| byte.is_ascii_digit()) {
+        if !has_group_length || !group.bytes().all(|byte| byte.is_ascii_digit()) {
             return None;
         }
         number.push_str(group);
@@ -198,7 +198,11 @@ pub(crate) fn currency(text: &str) -> Option<&'static str> {
     // An amount has a currency at one end, and every currency has one of these bytes at each.
     let may_be_unit = |byte: &u8| !byte.is_ascii() || b"tmkr.SKERUDN$".contains(byte);
     let bytes = text.as_bytes();
-    bytes.first().into_iter().chain(bytes.last()).find(|byte| may_be_unit(byte))?;
+    let may_have_currency =
+        bytes.first().is_some_and(may_be_unit) || bytes.last().is_some_and(may_be_unit);
+    if !may_have_currency {
+        return None;
+    }
     CURRENCIES.into_iter().find(|unit| {
         text.strip_suffix(unit).or_else(|| text.strip_prefix(unit)).is_some_and(is_number)
     })

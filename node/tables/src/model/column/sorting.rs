@@ -103,12 +103,12 @@ impl Column {
             .collect();
         self.ranked = next_codes.start;
 
-        let last = self.order_unranked(unranked);
-        set_new_codes(&mut new_codes, &last, self.ranked);
+        let unranked_codes = self.order_unranked(unranked);
+        set_new_codes(&mut new_codes, &unranked_codes, self.ranked);
 
-        let last_values = self.values.select(&last, 0);
+        let unranked_values = self.values.select(&unranked_codes, 0);
         self.values.retain(is_ranked);
-        for text in last_values.iter() {
+        for text in unranked_values.iter() {
             self.values.add(text);
         }
         new_codes

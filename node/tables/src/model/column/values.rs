@@ -77,16 +77,16 @@ impl Values {
 
     /// Keeps the texts that are flagged, in their order and without a copy.
     pub(crate) fn retain(&mut self, is_kept: &[bool]) {
-        let mut runs = Vec::new();
-        let mut first = 0;
+        let mut kept_byte_ranges = Vec::new();
+        let mut run_start = 0;
         for flags in is_kept.chunk_by(bool::eq) {
-            let end = first + u32::try_from(flags.len()).unwrap_or_default();
+            let end = run_start + u32::try_from(flags.len()).unwrap_or_default();
             if flags.first() == Some(&true) {
-                runs.push(self.range(first).start..self.range(end - 1).end);
+                kept_byte_ranges.push(self.range(run_start).start..self.range(end - 1).end);
             }
-            first = end;
+            run_start = end;
         }
-        self.text = keep_ranges(core::mem::take(&mut self.text), &runs);
+        self.text = keep_ranges(core::mem::take(&mut self.text), &kept_byte_ranges);
 
         let mut old_start = 0;
         let mut new_end = 0;
@@ -107,39 +107,39 @@ impl Values {
         let mut lengths = vec![0; order.len()];
         let mut ranges = Vec::new();
         let mut sorted_from = bytes.len();
-        let mut left = order.len();
-        let mut moved = Vec::with_capacity(bytes.len() / 3);
+        let mut unmoved_count = order.len();
+        let mut moved_text = Vec::with_capacity(bytes.len() / 3);
 
-        for part in order.rchunks(order.len() / 4 + 1) {
-            left -= part.len();
-            let mut slots = lengths.iter_mut().skip(left);
-            for numbers in part.chunks(AT_ONCE) {
+        for quarter in order.rchunks(order.len() / 4 + 1) {
+            unmoved_count -= quarter.len();
+            let mut length_slots = lengths.iter_mut().skip(unmoved_count);
+            for numbers in quarter.chunks(AT_ONCE) {
                 ranges.extend(numbers.iter().map(|number| self.range(*number)));
                 prefetch(&bytes, &ranges);
-                for (range, length) in ranges.drain(..).zip(&mut slots) {
+                for (range, length) in ranges.drain(..).zip(&mut length_slots) {
                     *length = u32::try_from(range.len()).unwrap_or_default();
-                    moved.extend_from_slice(bytes.get(range).unwrap_or_default());
+                    moved_text.extend_from_slice(bytes.get(range).unwrap_or_default());
                 }
             }
 
             // The texts that have not moved yet are packed at the start, which frees room at the
             // end.
             let mut start = 0;
-            let mut kept = 0;
+            let mut packed_end = 0;
             for (end, position) in self.ends.iter_mut().zip(positions) {
-                if (*position as usize) < left {
-                    bytes.copy_within(start as usize..*end as usize, kept as usize);
-                    kept += *end - start;
+                if (*position as usize) < unmoved_count {
+                    bytes.copy_within(start as usize..*end as usize, packed_end as usize);
+                    packed_end += *end - start;
                 }
                 start = *end;
-                *end = kept;
+                *end = packed_end;
             }
 
-            sorted_from -= moved.len();
-            if let Some(target) = bytes.get_mut(sorted_from..sorted_from + moved.len()) {
-                target.copy_from_slice(&moved);
+            sorted_from -= moved_text.len();
+            if let Some(target) = bytes.get_mut(sorted_from..sorted_from + moved_text.len()) {
+                target.copy_from_slice(&moved_text);
             }
-            moved.clear();
+            moved_text.clear();
         }
 
         bytes.drain(..sorted_from);
@@ -175,12 +175,12 @@ fn keep_ranges(mut text: String, ranges: &[Range<usize>]) -> String {
     }
 
     let mut bytes = text.into_bytes();
-    let mut kept = 0;
+    let mut kept_length = 0;
     for range in ranges {
-        bytes.copy_within(range.clone(), kept);
-        kept += range.len();
+        bytes.copy_within(range.clone(), kept_length);
+        kept_length += range.len();
     }
-    bytes.truncate(kept);
+    bytes.truncate(kept_length);
     String::from_utf8(bytes).unwrap_or_default()
 }
 

@@ -130,10 +130,10 @@ impl Grid {
 
     /// Returns whether a block would fit even if all its cells had new values.
     fn has_room_for(&self, block: &Block<'_>) -> bool {
-        let stored = self.drafts.iter().take(block.width).map(|draft| draft.codes.len());
-        let cells = (self.rows + block.rows).saturating_mul(block.width);
+        let stored_cells = self.drafts.iter().take(block.width).map(|draft| draft.codes.len());
+        let cells_after_block = (self.rows + block.rows).saturating_mul(block.width);
         !self.is_cut
-            && cells.saturating_sub(stored.sum()) <= self.left.cells
+            && cells_after_block.saturating_sub(stored_cells.sum()) <= self.left.cells
             && block.bytes().saturating_mul(GROWTH_MAX) <= self.left.bytes
     }
 
@@ -153,9 +153,11 @@ impl Grid {
             draft.number_all(&texts, block.is_plain, &mut numbers);
 
             // Trailing empty cells are not stored, so the column is first padded up to this block.
-            let Some(last) = numbers.iter().rposition(|number| *number != EMPTY) else { continue };
+            let Some(last_filled) = numbers.iter().rposition(|number| *number != EMPTY) else {
+                continue;
+            };
             draft.codes.resize(self.rows);
-            draft.codes.extend_from_slice(numbers.get(..=last).unwrap_or_default());
+            draft.codes.extend_from_slice(numbers.get(..=last_filled).unwrap_or_default());
 
             let added_cells = draft.codes.len().saturating_sub(cells_before);
             self.left.take(added_cells, draft.values.text.len() - bytes_before);

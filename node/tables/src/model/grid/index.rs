@@ -59,12 +59,12 @@ impl Index {
         usize::try_from(at).unwrap_or_default()
     }
 
-    /// Returns the number in the first slot with this hash that `is_it` accepts.
+    /// Returns the number in the first slot with this hash that `is_match` accepts.
     #[inline]
-    fn search(&self, hash: u32, is_it: impl Fn(u32) -> bool) -> Result<u32, Vacancy> {
+    fn search(&self, hash: u32, is_match: impl Fn(u32) -> bool) -> Result<u32, Vacancy> {
         let mut at = self.home(hash);
         while let Some(slot) = self.slots.get(at).filter(|slot| slot.number != VACANT.number) {
-            if slot.hash == hash && is_it(slot.number) {
+            if slot.hash == hash && is_match(slot.number) {
                 return Ok(slot.number);
             }
             at = if at + 1 == self.slots.len() { 0 } else { at + 1 };

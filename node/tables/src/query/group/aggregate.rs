@@ -199,7 +199,11 @@ impl<'s> Accumulator<'s> {
             State::Listed(listed) => listed.add(counts, codes_below(field.column.odd_codes().end)),
             State::Extreme(best, ranking) => {
                 fold(counts, best, codes_below(field.column.ranked), |best, code, is_first| {
-                    *best = if is_first { code } else { extreme(function, ranking, *best, code) };
+                    *best = if is_first {
+                        code
+                    } else {
+                        more_extreme_code(function, ranking, *best, code)
+                    };
                 });
             }
         }
@@ -253,12 +257,12 @@ impl<'s> Accumulator<'s> {
     /// Like [`Self::sums`], for each row of the result. A row without a number has `None`.
     pub(super) fn merged_sums(&self, merging: &Merging) -> Vec<Option<f64>> {
         if let (State::Exact(sums), Some(Input { field, .. })) = (&self.state, self.input) {
-            let merged = merge(&self.counts, sums.clone(), merging, i128::wrapping_add);
+            let merged = merge_groups(&self.counts, sums.clone(), merging, i128::wrapping_add);
             return merged
                 .map(|group| group.map(|(sum, _)| field.value_type().to_float(sum)))
                 .collect();
         }
-        let merged = merge(&self.counts, self.sums(), merging, |one, other| one + other);
+        let merged = merge_groups(&self.counts, self.sums(), merging, |one, other| one + other);
         merged.map(|group| group.map(|(sum, _)| sum)).collect()
     }
 
@@ -267,7 +271,7 @@ impl<'s> Accumulator<'s> {
         self,
         merging: &Merging,
         rows: usize,
-        room: &mut u64,
+        text_budget: &mut u64,
     ) -> Result<(Column, Field), Unanswerable> {
         let function = self.aggregate.function;
         let included = self.included();
@@ -279,43 +283,47 @@ impl<'s> Accumulator<'s> {
 
         let (mut column, value_type) = match (self.state, self.input) {
             (State::Exact(sums), Some(Input { field, .. })) => {
-                let merged = merge(&self.counts, sums, merging, i128::wrapping_add);
-                let value = |(sum, count)| if is_mean { mean(sum, count) } else { sum };
+                let merged = merge_groups(&self.counts, sums, merging, i128::wrapping_add);
+                let sum_or_mean = |(sum, count)| if is_mean { mean(sum, count) } else { sum };
                 let scale = field.value_type().scale().unwrap_or_default();
                 let scales = (scale, if is_mean { scale + MEAN_DECIMALS } else { scale });
-                decimals(&merged.map(|group| group.map(value)).collect::<Vec<_>>(), scales, source)
+                let numbers: Vec<_> = merged.map(|group| group.map(sum_or_mean)).collect();
+                decimal_column(&numbers, scales, source)
             }
             (State::Approximate(sums), Some(Input { field, .. })) => {
-                let merged = merge(&self.counts, sums, merging, |mut sum, other| {
+                let merged = merge_groups(&self.counts, sums, merging, |mut sum, other| {
                     sum.add(other.value());
                     sum
                 });
                 let divisor = |count: u32| if is_mean { count.into() } else { 1.0 };
                 let values =
                     merged.map(|group| group.map(|(sum, count)| sum.value() / divisor(count)));
-                (floats(&values.collect::<Vec<_>>(), field)?, ValueType::Float)
+                (float_column(&values.collect::<Vec<_>>(), field)?, ValueType::Float)
             }
             (State::Ratio(ratio), Some(Input { field, .. })) => {
-                let mut column = floats(&ratio.quotients(merging), field)?;
+                let mut column = float_column(&ratio.quotients(merging), field)?;
                 column.heading.unit = ratio.unit();
                 (column, ValueType::Float)
             }
             (State::Listed(listed), Some(input)) if function == Function::Median => {
-                medians(&listed.middles(input, merging)?, input.field)?
+                median_column(&listed.middles(input, merging)?, input.field)?
             }
             (State::Listed(listed), Some(input)) => {
-                decimals(&listed.distinct(input, merging)?, (0, 0), None)
+                decimal_column(&listed.distinct(input, merging)?, (0, 0), None)
             }
             (State::Extreme(best, ranking), Some(input)) => {
-                let merged =
-                    merge(&self.counts, best, merging, |a, b| extreme(function, &ranking, a, b));
+                let merged = merge_groups(&self.counts, best, merging, |one_code, other_code| {
+                    more_extreme_code(function, &ranking, one_code, other_code)
+                });
                 let codes = merged.map(|group| group.map(|(code, _)| code));
-                (cells_of(input, &codes.collect::<Vec<_>>(), room)?, input.field.value_type())
+                let column = column_from_codes(input, &codes.collect::<Vec<_>>(), text_budget)?;
+                (column, input.field.value_type())
             }
             _ => {
-                let merged = merge(&self.counts, vec![(); self.counts.len()], merging, |(), ()| ());
+                let merged =
+                    merge_groups(&self.counts, vec![(); self.counts.len()], merging, |(), ()| ());
                 let counts = merged.map(|group| Some(group.map_or(0, |((), count)| count.into())));
-                decimals(&counts.collect::<Vec<_>>(), (0, 0), None)
+                decimal_column(&counts.collect::<Vec<_>>(), (0, 0), None)
             }
         };
 
@@ -390,24 +398,25 @@ pub(super) fn fold<S: Default + Clone, T>(
 }
 
 /// Returns the state and the count of each row of the result; `None` if it includes no cell.
-fn merge<S: Copy, F: Fn(S, S) -> S>(
+fn merge_groups<S: Copy, F: Fn(S, S) -> S>(
     counts: &[u32],
     states: Vec<S>,
     merging: &Merging,
-    join: F,
+    combine: F,
 ) -> impl Iterator<Item = Option<(S, u32)>> + use<S, F> {
     let mut merged = vec![None; merging.groups];
     let groups = states.into_iter().zip(counts).zip(&merging.targets);
     for ((state, count), target) in groups.filter(|((_, count), _)| **count > 0) {
         if let Some(slot) = merged.get_mut(*target as usize) {
-            let joined = slot.map(|(other, other_count)| (join(other, state), other_count + count));
+            let joined =
+                slot.map(|(other, other_count)| (combine(other, state), other_count + count));
             *slot = Some(joined.unwrap_or((state, *count)));
         }
     }
     merged.into_iter()
 }
 
-fn medians(
+fn median_column(
     middles: &[Option<(Amount, Amount)>],
     source: &Field,
 ) -> Result<(Column, ValueType), Unanswerable> {
@@ -415,18 +424,18 @@ fn medians(
         let means = middles
             .iter()
             .map(|middle| middle.map(|(lower, upper)| float(lower).midpoint(float(upper))));
-        return Ok((floats(&means.collect::<Vec<_>>(), source)?, ValueType::Float));
+        return Ok((float_column(&means.collect::<Vec<_>>(), source)?, ValueType::Float));
     };
 
     // Five times the sum is the exact mean of the two, with one more decimal.
     let tenths = middles
         .iter()
         .map(|middle| middle.map(|(lower, upper)| lower.saturating_add(upper).saturating_mul(5)));
-    Ok(decimals(&tenths.collect::<Vec<_>>(), (scale, scale + 1), Some(source)))
+    Ok(decimal_column(&tenths.collect::<Vec<_>>(), (scale, scale + 1), Some(source)))
 }
 
 /// Returns the code of the lesser value for a minimum, and of the greater for a maximum.
-fn extreme(function: Function, ranking: &Ranking, one: u32, other: u32) -> u32 {
+fn more_extreme_code(function: Function, ranking: &Ranking, one: u32, other: u32) -> u32 {
     let is_less = ranking.place(one) < ranking.place(other);
     if is_less == (function == Function::Min) { one } else { other }
 }
@@ -441,7 +450,7 @@ fn mean(sum: i128, count: u32) -> i128 {
 
 /// Builds a column of exact numbers. They have `scale` decimals, and are written with at least
 /// `decimals_min`.
-fn decimals(
+fn decimal_column(
     numbers: &[Option<i128>],
     (decimals_min, scale): (u8, u8),
     source: Option<&Field>,
@@ -449,17 +458,17 @@ fn decimals(
     let greatest = numbers.iter().flatten().map(|number| number.unsigned_abs()).max();
     let column = number_column(numbers, i128::cmp, source, |number| {
         let digits = format!("{:01$}", number.unsigned_abs(), usize::from(scale) + 1);
-        let (whole, fraction) = digits.split_at(digits.len() - usize::from(scale));
+        let (integer_part, fraction) = digits.split_at(digits.len() - usize::from(scale));
         let (fraction, _) =
             fraction.split_at(fraction.trim_end_matches('0').len().max(decimals_min.into()));
         let sign = if number < 0 { "-" } else { "" };
-        let mark = if fraction.is_empty() { "" } else { "." };
-        [sign, whole, mark, fraction].concat()
+        let decimal_point = if fraction.is_empty() { "" } else { "." };
+        [sign, integer_part, decimal_point, fraction].concat()
     });
     (column, ValueType::exact(greatest.unwrap_or(0), scale))
 }
 
-fn floats(numbers: &[Option<f64>], source: &Field) -> Result<Column, Unanswerable> {
+fn float_column(numbers: &[Option<f64>], source: &Field) -> Result<Column, Unanswerable> {
     if numbers.iter().flatten().any(|number| !number.is_finite()) {
         let name = excerpt(source.key());
         return Err(Unanswerable(Refusal::with_hint(
@@ -482,7 +491,7 @@ fn number_column<T: Copy>(
     numbers: &[Option<T>],
     compare: impl Fn(&T, &T) -> core::cmp::Ordering,
     source: Option<&Field>,
-    write: impl Fn(T) -> String,
+    format_number: impl Fn(T) -> String,
 ) -> Column {
     let has_decimal_comma = source.is_some_and(|field| field.column.writing.decimal_comma);
     let present = numbers.iter().enumerate().filter_map(|(row, number)| Some(((*number)?, row)));
@@ -491,10 +500,10 @@ fn number_column<T: Copy>(
 
     let mut values = Values::default();
     let mut codes = vec![None; numbers.len()];
-    for equal in sorted.chunk_by(|one, next| compare(&one.0, &next.0).is_eq()) {
-        let text = equal.first().map_or_default(|(number, _)| write(*number));
+    for equal_numbers in sorted.chunk_by(|one, next| compare(&one.0, &next.0).is_eq()) {
+        let text = equal_numbers.first().map_or_default(|(number, _)| format_number(*number));
         let code = values.add(&if has_decimal_comma { text.replace('.', ",") } else { text });
-        for (_, row) in equal {
+        for (_, row) in equal_numbers {
             if let Some(slot) = codes.get_mut(*row) {
                 *slot = code;
             }
@@ -502,7 +511,7 @@ fn number_column<T: Copy>(
     }
 
     let ranked = values.len();
-    let codes = with_blank(&mut values, &codes);
+    let codes = fill_gaps_with_blank(&mut values, &codes);
     let unit = source.and_then(|field| field.column.heading.unit.clone());
     let mut column = Column::unsorted(Heading { unit, ..Heading::default() }, values, codes, false);
     let notation = Notation { decimal_comma: Some(has_decimal_comma), ..Notation::default() };
@@ -512,26 +521,26 @@ fn number_column<T: Copy>(
 }
 
 /// Builds a column of some ranked cells of another.
-fn cells_of(
+fn column_from_codes(
     input: Input<'_>,
     codes: &[Option<u32>],
-    room: &mut u64,
+    text_budget: &mut u64,
 ) -> Result<Column, Unanswerable> {
     let mut present: Vec<u32> = codes.iter().flatten().copied().collect();
-    let used = renumber(&mut present, input.cells.len());
-    let mut values = read_within(input, &used, room)?;
+    let distinct_codes = renumber(&mut present, input.cells.len());
+    let mut values = read_within(input, &distinct_codes, text_budget)?;
     let mut present = present.into_iter();
     let codes: Vec<_> = codes.iter().map(|code| code.and_then(|_| present.next())).collect();
 
     let ranked = values.len();
-    let codes = with_blank(&mut values, &codes);
+    let codes = fill_gaps_with_blank(&mut values, &codes);
     let mut column = input.field.column.with_cells(values, codes, (ranked, 0));
     column.sort();
     Ok(column)
 }
 
 /// Gives the rows without a code that of a blank value, which is added if it is needed.
-fn with_blank(values: &mut Values, codes: &[Option<u32>]) -> Vec<u32> {
+fn fill_gaps_with_blank(values: &mut Values, codes: &[Option<u32>]) -> Vec<u32> {
     let blank = values.len();
     if codes.contains(&None) {
         values.add("");

@@ -40,7 +40,8 @@ pub(super) struct Level<'s> {
 impl<'s> Level<'s> {
     pub(super) fn new(input: Input<'s>, group: &GroupBy) -> Result<Self, Unanswerable> {
         let GroupBy { period, ignores_case, .. } = *group;
-        let runs = period.map(|period| runs(input, period)).transpose()?.unwrap_or_default();
+        let runs =
+            period.map(|period| period_run_starts(input, period)).transpose()?.unwrap_or_default();
 
         let values = input.cells.len();
         let mut run_of = Vec::new();
@@ -63,7 +64,7 @@ impl<'s> Level<'s> {
     }
 
     /// Builds its column of the result, with one row for each of these codes or runs.
-    fn column(&self, mut codes: Vec<u32>, room: &mut u64) -> Result<Column, Unanswerable> {
+    fn column(&self, mut codes: Vec<u32>, text_budget: &mut u64) -> Result<Column, Unanswerable> {
         let Input { field, cells } = self.input;
         if self.period.is_some() {
             for run in &mut codes {
@@ -71,16 +72,16 @@ impl<'s> Level<'s> {
             }
         }
 
-        let used = renumber(&mut codes, cells.len());
-        let texts = read_within(self.input, &used, room)?;
+        let distinct_codes = renumber(&mut codes, cells.len());
+        let texts = read_within(self.input, &distinct_codes, text_budget)?;
 
         let mut values = Values::default();
         let mut first_codes = Vec::new();
         let mut code_by_identity = HashMap::with_hasher(RandomState::default());
-        let mut new_codes = vec![0; used.len()];
+        let mut new_codes = vec![0; distinct_codes.len()];
         // The first spelling in the column's order names a group, and gives it its place.
-        for index in indices_in_order(&field.column, &used, &texts) {
-            let code = used.get(index as usize).copied().unwrap_or_default();
+        for index in indices_in_order(&field.column, &distinct_codes, &texts) {
+            let code = distinct_codes.get(index as usize).copied().unwrap_or_default();
             let (identity, name) = identify(&field.column, code, texts.text(index), self.period);
             let new_code =
                 *code_by_identity.entry(identity.folded(self.ignores_case)).or_insert_with(|| {
@@ -125,15 +126,15 @@ fn indices_in_order(column: &Column, codes: &[u32], texts: &Values) -> Vec<u32> 
     indices
 }
 
-/// Reads the values with these sorted codes, and takes their length from `room`.
+/// Reads the values with these sorted codes, and takes their length from `text_budget`.
 pub(super) fn read_within(
     input: Input<'_>,
     codes: &[u32],
-    room: &mut u64,
+    text_budget: &mut u64,
 ) -> Result<Values, Unanswerable> {
     let spans = input.cells.spans(codes);
     let bytes = spans.iter().map(|span| span.end.saturating_sub(span.start)).sum();
-    *room = room.checked_sub(bytes).ok_or_else(|| {
+    *text_budget = text_budget.checked_sub(bytes).ok_or_else(|| {
         let size = GROUP_TEXT_BYTES_MAX >> 20;
         let message = sentence!(
             "Resultatet har mer än {size} MiB text.",
@@ -239,7 +240,7 @@ fn period_of(range: DayRange, period: Period) -> Option<(i64, i64, i64)> {
 }
 
 /// Returns the first code of each run of cells in one period. Any other cell is a run of its own.
-fn runs(input: Input<'_>, period: Period) -> Result<Vec<u32>, Unanswerable> {
+fn period_run_starts(input: Input<'_>, period: Period) -> Result<Vec<u32>, Unanswerable> {
     let column = &input.field.column;
     if column.kind != Kind::Date {
         let name = excerpt(column.key());
@@ -256,13 +257,15 @@ fn runs(input: Input<'_>, period: Period) -> Result<Vec<u32>, Unanswerable> {
     }
 
     let mut runs = Vec::new();
-    let mut previous = None;
+    let mut previous_period = None;
     input.cells.each_period(|codes, range| {
-        let current = range.and_then(|range| period_of(range, period));
-        if (current.is_none() || current != previous) && runs.len() <= 4 * GROUPS_MAX {
+        let current_period = range.and_then(|range| period_of(range, period));
+        if (current_period.is_none() || current_period != previous_period)
+            && runs.len() <= 4 * GROUPS_MAX
+        {
             runs.push(codes.start);
         }
-        previous = current;
+        previous_period = current_period;
     });
     runs.extend((column.ranked..input.cells.len()).take(4 * GROUPS_MAX + 1));
     if runs.len() > 4 * GROUPS_MAX { Err(too_many_groups(GROUPS_MAX)) } else { Ok(runs) }
@@ -272,12 +275,12 @@ fn runs(input: Input<'_>, period: Period) -> Result<Vec<u32>, Unanswerable> {
 pub(super) fn columns(
     levels: &[Level<'_>],
     numbering: Numbering,
-    room: &mut u64,
+    text_budget: &mut u64,
 ) -> Result<(Vec<(Column, Field)>, Merging), Unanswerable> {
     let mut columns = Vec::new();
-    let count = numbering.count;
+    let group_count = numbering.count;
     for (level, classes) in levels.iter().zip(numbering.into_classes()) {
-        let column = level.column(classes, room)?;
+        let column = level.column(classes, text_budget)?;
         let source = level.input.field;
         let (value_type, role) = match level.period {
             Some(_) => (column.typed_values().0, Role::Time),
@@ -287,15 +290,17 @@ pub(super) fn columns(
     }
 
     // Groups with the same codes in all columns become one row of the result.
-    let key = |group: usize| columns.iter().map(move |(column, ..)| column.code(group));
-    let mut order: Vec<usize> = (0..count).collect();
-    order.sort_unstable_by(|one, other| key(*one).cmp(key(*other)));
+    let codes_of_group = |group: usize| columns.iter().map(move |(column, ..)| column.code(group));
+    let mut order: Vec<usize> = (0..group_count).collect();
+    order.sort_unstable_by(|one, other| codes_of_group(*one).cmp(codes_of_group(*other)));
 
-    let mut targets = vec![0; count];
-    let mut firsts = Vec::new();
-    for (equal, target) in order.chunk_by(|one, next| key(*one).eq(key(*next))).zip(0..) {
-        firsts.extend(equal.first().copied());
-        for group in equal {
+    let mut targets = vec![0; group_count];
+    let mut first_group_of_row = Vec::new();
+    for (equal_groups, target) in
+        order.chunk_by(|one, next| codes_of_group(*one).eq(codes_of_group(*next))).zip(0..)
+    {
+        first_group_of_row.extend(equal_groups.first().copied());
+        for group in equal_groups {
             if let Some(slot) = targets.get_mut(*group) {
                 *slot = target;
             }
@@ -303,7 +308,8 @@ pub(super) fn columns(
     }
 
     let columns = columns.into_iter().map(|(mut column, value_type, role)| {
-        column.codes = firsts.iter().map(|group| column.code(*group)).collect::<Vec<_>>().into();
+        column.codes =
+            first_group_of_row.iter().map(|group| column.code(*group)).collect::<Vec<_>>().into();
         // A chart of the result must see its groups as categories, whatever they look like.
         if role != Role::Time {
             column.heading.meaning.role = Some(ColumnRole::Category);
@@ -311,5 +317,5 @@ pub(super) fn columns(
         let field = Field::in_memory(&column, value_type, role);
         (column, field)
     });
-    Ok((columns.collect(), Merging { targets, groups: firsts.len() }))
+    Ok((columns.collect(), Merging { targets, groups: first_group_of_row.len() }))
 }

@@ -69,18 +69,19 @@ impl Census {
         let mut total = 0;
         let mut in_runs = 0;
         for at in non_ascii(bytes) {
-            let byte = |at: usize| bytes.get(at).copied().unwrap_or(b' ');
-            let before = byte(at.wrapping_sub(1));
-            let after = byte(at + 1);
-            let Some(count) = counts.get_mut(usize::from(byte(at))) else { continue };
-            let follows = before.is_ascii_alphabetic();
-            let precedes = after.is_ascii_alphabetic();
+            let byte_at = |at: usize| bytes.get(at).copied().unwrap_or(b' ');
+            let before = byte_at(at.wrapping_sub(1));
+            let after = byte_at(at + 1);
+            let Some(count) = counts.get_mut(usize::from(byte_at(at))) else { continue };
+            let follows_letter = before.is_ascii_alphabetic();
+            let precedes_letter = after.is_ascii_alphabetic();
             count.all += 1;
-            count.before_letter += usize::from(precedes);
-            count.between_letters += usize::from(follows && precedes);
+            count.before_letter += usize::from(precedes_letter);
+            count.between_letters += usize::from(follows_letter && precedes_letter);
             count.after_lower_case += usize::from(before.is_ascii_lowercase());
             total += 1;
-            in_runs += usize::from(!(follows || precedes || (before | after).is_ascii()));
+            in_runs +=
+                usize::from(!(follows_letter || precedes_letter || (before | after).is_ascii()));
         }
         let bytes = (0..=u8::MAX).zip(counts).filter(|(_, count)| count.all > 0).collect();
         Self { bytes, total, in_runs }
@@ -106,24 +107,26 @@ impl Census {
         let are_paired = quotes().map(|(_, count)| count.all).sum::<usize>().is_multiple_of(2)
             && quotes().any(|(_, count)| count.before_letter > count.between_letters);
 
-        let fitting = |alphabet: &str| -> usize {
-            let fit = |&(character, count): &(char, Occurrences)| match character {
+        let count_fitting = |alphabet: &str| -> usize {
+            let fitting_occurrences = |&(character, count): &(char, Occurrences)| match character {
                 _ if alphabet.contains(character) || JOINERS.contains(character) => count.all,
                 '”' | '„' if !are_paired => 0,
                 _ if PUNCTUATION.contains(character) => count.all - count.between_letters,
                 _ if SUFFIXES.contains(character) => count.all - count.before_letter,
                 _ => 0,
             };
-            characters.iter().map(fit).sum()
+            characters.iter().map(fitting_occurrences).sum()
         };
         let count = |letters: &str| -> usize {
             let found = characters.iter().filter(|(letter, _)| letters.contains(*letter));
             found.map(|(_, count)| count.all).sum()
         };
 
-        let best = alphabets.iter().map(|alphabet| fitting(alphabet)).max().unwrap_or(0);
-        let percent = best.saturating_mul(100) / self.total.max(1);
-        Reading { charset, fitting: best, percent, swedish: count("åäö"), rings: count("å") }
+        let best_fit = alphabets.iter().map(|alphabet| count_fitting(alphabet)).max().unwrap_or(0);
+        let percent = best_fit.saturating_mul(100) / self.total.max(1);
+        Reading {
+            charset, fitting: best_fit, percent, swedish: count("åäö"), rings: count("å")
+        }
     }
 }
 
@@ -143,17 +146,17 @@ struct Reading {
 /// Returns the most likely encoding, and a warning if another plausible one reads differently.
 pub(super) fn guess(bytes: &[u8]) -> (Charset, Option<Warning>) {
     let census = Census::new(bytes);
-    let usual = Charset::Web(WINDOWS_1252);
-    let nordic = census.reading(usual, &[NORDIC]);
-    let is_runs = census.in_runs * 2 > census.total;
-    let is_mostly_swedish = nordic.swedish * 2 >= census.total && !is_runs;
+    let windows_1252 = Charset::Web(WINDOWS_1252);
+    let nordic = census.reading(windows_1252, &[NORDIC]);
+    let is_mostly_runs = census.in_runs * 2 > census.total;
+    let is_mostly_swedish = nordic.swedish * 2 >= census.total && !is_mostly_runs;
     if nordic.fitting == census.total || (is_mostly_swedish && nordic.rings > 0) {
-        return (usual, None);
+        return (windows_1252, None);
     }
 
-    let detected = Charset::Web(detect(bytes));
-    let western = census.reading(usual, WESTERN);
-    let others = [
+    let detected = Charset::Web(detect_encoding(bytes));
+    let western = census.reading(windows_1252, WESTERN);
+    let other_readings = [
         (Charset::Web(MACINTOSH), SWEDISH),
         (Charset::Dos, SWEDISH),
         (Charset::Web(WINDOWS_1257), BALTIC),
@@ -173,28 +176,36 @@ pub(super) fn guess(bytes: &[u8]) -> (Charset, Option<Warning>) {
             reading.percent >= PLAUSIBLE || (reading.charset == detected && !is_mostly_swedish)
         }
     };
-    let candidates = || others.iter().filter(is_candidate);
+    let candidates = || other_readings.iter().filter(is_candidate);
     let rank = |reading: &&Reading| (reading.fitting, reading.swedish, reading.charset == detected);
     // Of equal readings, `max_by_key` returns the last.
     let best = candidates().rev().chain([&western]).max_by_key(rank).unwrap_or(&western);
 
-    let doubt = |chosen, rival| warning(bytes, chosen, rival);
-    if is_runs && detected != usual && best.percent < PLAUSIBLE {
-        return (detected, doubt(detected, usual));
+    let warn_between = |chosen, rival| encoding_warning(bytes, chosen, rival);
+    if is_mostly_runs && detected != windows_1252 && best.percent < PLAUSIBLE {
+        return (detected, warn_between(detected, windows_1252));
     }
     if is_legacy(best) {
         let is_sure = best.percent >= PLAUSIBLE && western.percent < PLAUSIBLE;
-        return (best.charset, if is_sure { None } else { doubt(best.charset, usual) });
+        return (
+            best.charset,
+            if is_sure { None } else { warn_between(best.charset, windows_1252) },
+        );
     }
-    if let Some(warning) = doubt(best.charset, usual) {
+    if let Some(warning) = warn_between(best.charset, windows_1252) {
         return (best.charset, Some(warning));
     }
 
-    let is_sure = is_mostly_swedish || (detected == usual && census.total >= EVIDENCE_MIN);
+    let is_sure = is_mostly_swedish || (detected == windows_1252 && census.total >= EVIDENCE_MIN);
     let rivals = candidates().filter(|reading| !is_sure && reading.fitting >= best.fitting);
     let rivals = rivals.map(|reading| reading.charset);
     let is_poor = best.percent < PLAUSIBLE && !is_sure;
-    (usual, rivals.chain(is_poor.then_some(detected)).find_map(|rival| doubt(usual, rival)))
+    (
+        windows_1252,
+        rivals
+            .chain(is_poor.then_some(detected))
+            .find_map(|rival| warn_between(windows_1252, rival)),
+    )
 }
 
 /// Splits a file at bytes that are not part of a character in any encoding, and returns the pieces
@@ -204,7 +215,7 @@ fn words(bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
     bytes.split(is_break).filter(|word| !word.is_ascii())
 }
 
-fn detect(bytes: &[u8]) -> &'static Encoding {
+fn detect_encoding(bytes: &[u8]) -> &'static Encoding {
     let spaced = words(bytes).flat_map(|word| word.iter().chain(b" "));
     let sample: Vec<u8> = spaced.take(ENCODING_SAMPLE_BYTES).copied().collect();
     let mut detector = EncodingDetector::new(Iso2022JpDetection::Deny);
@@ -213,7 +224,7 @@ fn detect(bytes: &[u8]) -> &'static Encoding {
 }
 
 /// Returns a warning with the first word that two encodings read differently, if there is one.
-fn warning(bytes: &[u8], chosen: Charset, rival: Charset) -> Option<Warning> {
+fn encoding_warning(bytes: &[u8], chosen: Charset, rival: Charset) -> Option<Warning> {
     if chosen == rival {
         return None;
     }

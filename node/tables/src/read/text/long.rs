@@ -19,7 +19,7 @@ const COPIED_BYTES: usize = 128;
 
 /// Returns an empty string with the capacity for `units` decoded bytes or code units. Those that
 /// are not ASCII may take three bytes each.
-fn room_for(units: usize, bytes: &[u8]) -> String {
+fn allocate_decoded(units: usize, bytes: &[u8]) -> String {
     let count = |piece: &[u8]| piece.iter().fold(0_u8, |count, byte| count.wrapping_add(byte >> 7));
     let others: usize = bytes.chunks(128).map(|piece| usize::from(count(piece))).sum();
     String::with_capacity(units + 2 * others)
@@ -28,21 +28,22 @@ fn room_for(units: usize, bytes: &[u8]) -> String {
 /// Decodes an encoding that has one byte per character and agrees with ASCII, given the characters
 /// of all bytes in order.
 pub(super) fn by_table(characters: impl Iterator<Item = char>, bytes: &[u8]) -> String {
-    let mut table = [([0; 4], 0); 256];
-    for ((utf8, length), character) in table.iter_mut().zip(characters) {
+    let mut utf8_by_byte = [([0; 4], 0); 256];
+    for ((utf8, length), character) in utf8_by_byte.iter_mut().zip(characters) {
         *length = character.encode_utf8(utf8).len();
     }
 
-    let mut text = room_for(bytes.len(), bytes);
+    let mut text = allocate_decoded(bytes.len(), bytes);
     let mut buffer = vec![0; 4 * PIECE_BYTES + COPIED_BYTES];
     for piece in bytes.chunks(PIECE_BYTES) {
         let mut read = 0;
         let mut written = 0;
-        for at in non_ascii(piece) {
-            written = copy_run(piece, read..at, &mut buffer, written);
-            read = at + 1;
+        for position in non_ascii(piece) {
+            written = copy_run(piece, read..position, &mut buffer, written);
+            read = position + 1;
 
-            let character = piece.get(at).and_then(|byte| table.get(usize::from(*byte)));
+            let character =
+                piece.get(position).and_then(|byte| utf8_by_byte.get(usize::from(*byte)));
             let slot = buffer.get_mut(written..).and_then(<[u8]>::first_chunk_mut);
             if let (Some((utf8, length)), Some(slot)) = (character, slot) {
                 *slot = *utf8;
@@ -76,7 +77,7 @@ fn copy_run(source: &[u8], run: Range<usize>, buffer: &mut [u8], at: usize) -> u
 /// Decodes any encoding.
 pub(super) fn in_pieces(encoding: &'static Encoding, mut bytes: &[u8]) -> String {
     let units = if encoding.is_ascii_compatible() { bytes.len() } else { bytes.len() / 2 };
-    let mut text = room_for(units, bytes);
+    let mut text = allocate_decoded(units, bytes);
     let mut piece = String::with_capacity(PIECE_BYTES);
     let mut decoder = encoding.new_decoder_without_bom_handling();
     loop {

@@ -80,8 +80,8 @@ impl<'t> Encoder<'t> {
                 let mut ends = Vec::with_capacity(column.codes.len());
                 write_rows(column, out, |bytes, codes| {
                     let texts = column.values.select(codes, bytes.capacity());
-                    let before = ends.last().copied().unwrap_or(0);
-                    ends.extend(texts.ends.iter().map(|end| before + end));
+                    let bytes_before = ends.last().copied().unwrap_or(0);
+                    ends.extend(texts.ends.iter().map(|end| bytes_before + end));
                     *bytes = texts.text.into_bytes();
                 })?;
                 write_ends(&ends, out)?;
@@ -126,12 +126,12 @@ fn describe(column: &Column) -> (ColumnHead, Vec<u8>) {
     }
 
     let width = amounts.iter().map(|amount| amount.unsigned_abs()).max().map_or(0, amount_width);
-    let count = |length: usize| u32::try_from(length).unwrap_or(u32::MAX);
+    let saturating_u32 = |length: usize| u32::try_from(length).unwrap_or(u32::MAX);
     let extent = Extent {
         is_text_first: false,
         values: column.values.len(),
-        text_bytes: count(column.values.text.len()),
-        coded_rows: count(column.codes.len()),
+        text_bytes: saturating_u32(column.values.text.len()),
+        coded_rows: saturating_u32(column.codes.len()),
         rest: column.rest,
         amount_width: width,
         row_text_bytes: row_text_bytes(column).unwrap_or(0),
@@ -157,9 +157,16 @@ fn row_text_bytes(column: &Column) -> Option<u32> {
         .iter()
         .zip(codes.iter().skip(1))
         .filter(|(one, next)| one.abs_diff(*next) > values.len() / 64);
-    let bytes = (jumps.count() > codes.len() / 16)
-        .then(|| codes.iter().map(|code| values.bytes(code).len()).sum::<usize>());
-    bytes.filter(|bytes| *bytes <= ROW_TEXT_GROWTH_MAX * values.text.len())?.try_into().ok()
+    let is_scattered = jumps.count() > codes.len() / 16;
+    if !is_scattered {
+        return None;
+    }
+
+    let bytes: usize = codes.iter().map(|code| values.bytes(code).len()).sum();
+    if bytes > ROW_TEXT_GROWTH_MAX * values.text.len() {
+        return None;
+    }
+    bytes.try_into().ok()
 }
 
 #[cfg(test)]

@@ -37,9 +37,9 @@ impl Usual {
         let mut number = Self { is_negative: text.starts_with('-'), ..Self::default() };
         let unsigned = text.as_bytes().get(usize::from(number.is_negative)..)?;
         let mut rest = unsigned;
-        let first = number.take_digits(&mut rest)?;
+        let leading_digits = number.take_digits(&mut rest)?;
 
-        let mut may_group = first <= 3 && !unsigned.starts_with(b"0");
+        let mut may_group = leading_digits <= 3 && !unsigned.starts_with(b"0");
         if may_group && let Some(space) = group_space(rest) {
             while let Some(group) = rest.strip_prefix(space).filter(|group| *group != b"%") {
                 rest = group;
@@ -63,12 +63,12 @@ impl Usual {
     /// Appends the digits that a text begins with, and returns their count unless it is zero.
     #[inline]
     fn take_digits(&mut self, rest: &mut &[u8]) -> Option<usize> {
-        let before = rest.len();
+        let length_before = rest.len();
         while let [digit @ b'0'..=b'9', after @ ..] = *rest {
             self.digits = self.digits.wrapping_mul(10).wrapping_add(u64::from(digit - b'0'));
             *rest = after;
         }
-        let count = before - rest.len();
+        let count = length_before - rest.len();
         self.count += count;
         (count > 0).then_some(count)
     }
@@ -84,8 +84,8 @@ impl Usual {
             return text.parse().ok().or_else(|| any_value(text, decimal_comma));
         }
         #[expect(clippy::cast_precision_loss, reason = "it is at most EXACT_MAX")]
-        let size = self.digits.cast_signed() as f64 / POWERS_OF_TEN.get(decimals)?;
-        Some(if self.is_negative { -size } else { size })
+        let magnitude = self.digits.cast_signed() as f64 / POWERS_OF_TEN.get(decimals)?;
+        Some(if self.is_negative { -magnitude } else { magnitude })
     }
 
     #[inline]

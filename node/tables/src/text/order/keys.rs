@@ -73,8 +73,13 @@ struct Keys {
 }
 
 impl Keys {
-    /// Replaces the keys with the first `bytes` of those of some codes.
-    fn fill<'a>(&mut self, entries: &[Keyed], bytes: usize, text: &impl Fn(u32) -> &'a str) {
+    /// Replaces the keys with the first `key_bytes_max` of those of some codes.
+    fn fill<'a>(
+        &mut self,
+        entries: &[Keyed],
+        key_bytes_max: usize,
+        text: &impl Fn(u32) -> &'a str,
+    ) {
         self.bytes.clear();
         self.ends.clear();
         for entries in entries.chunks(64) {
@@ -83,7 +88,7 @@ impl Keys {
                 entries.iter().map(|entry| text(entry.number()).len()).sum::<usize>(),
             );
             for entry in entries {
-                self.add(text(entry.number()), bytes);
+                self.add(text(entry.number()), key_bytes_max);
             }
         }
         // Every chunk can then be read as one integer.
@@ -124,21 +129,21 @@ impl Keys {
     }
 
     /// Adds the key of a text. No character's key begins with a zero byte, which marks the end.
-    fn add(&mut self, text: &str, bytes: usize) {
-        let mut rest = trim(text).chars();
-        let limit = self.bytes.len() + bytes;
+    fn add(&mut self, text: &str, key_bytes_max: usize) {
+        let mut characters = trim(text).chars();
+        let limit = self.bytes.len() + key_bytes_max;
         while self.bytes.len() < limit {
             let is_plain = |byte: &u8| byte.is_ascii() && !byte.is_ascii_digit();
             let room = limit - self.bytes.len();
-            let count = rest.as_str().bytes().take(room).take_while(is_plain).count();
-            let (plain, from_here) = rest.as_str().split_at(count);
+            let plain_length = characters.as_str().bytes().take(room).take_while(is_plain).count();
+            let (plain, from_here) = characters.as_str().split_at(plain_length);
             self.bytes.extend(plain.bytes().map(ascii_key));
-            if count == room {
+            if plain_length == room {
                 break;
             }
 
-            rest = from_here.chars();
-            let Some(character) = rest.next() else { break };
+            characters = from_here.chars();
+            let Some(character) = characters.next() else { break };
             if !character.is_ascii_digit() {
                 self.add_character(character);
                 continue;
@@ -152,10 +157,10 @@ impl Keys {
             if length == u8::MAX {
                 break;
             }
-            let (pairs, last) = digits.as_bytes().as_chunks();
+            let (pairs, odd_digit) = digits.as_bytes().as_chunks();
             self.bytes.extend(pairs.iter().map(|[one, next]| one << 4 | next & 0xf));
-            self.bytes.extend(last.first());
-            rest = after.chars();
+            self.bytes.extend(odd_digit.first());
+            characters = after.chars();
         }
         self.ends.push(self.bytes.len());
     }
@@ -186,8 +191,8 @@ impl Keys {
             *entry = self.chunk(entry.number(), depth);
         }
         for tie in sort_into_ties(entries) {
-            let goes_on = tie.first().is_some_and(|entry| entry.key() != 0);
-            if goes_on && depth + CHUNK_BYTES < KEY_BYTES_MAX {
+            let key_continues = tie.first().is_some_and(|entry| entry.key() != 0);
+            if key_continues && depth + CHUNK_BYTES < KEY_BYTES_MAX {
                 self.sort(tie, depth + CHUNK_BYTES, text);
             } else {
                 tie.sort_unstable_by(|one, other| {
