@@ -316,17 +316,60 @@ impl Measurement {
 
 /// Runs the selected benchmarks, or all of them, and prints the results.
 pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
+    let settings = settings_with_defaults(arguments)?;
+
+    let mut table = Table {
+        version: env!("CARGO_PKG_VERSION"),
+        cores: std::thread::available_parallelism().map_or(1, usize::from),
+        optimised: !cfg!(debug_assertions),
+        rows: Vec::new(),
+    };
+    if !table.optimised && !settings.quick {
+        progress("warning: this build is not optimised, so the results are not meaningful");
+    }
+
+    let is_chosen = |measurement: &Measurement| {
+        let is_named = arguments.only.is_empty() || arguments.only.contains(measurement);
+        // `--skip tables` leaves out all benchmarks that need DuckDB.
+        let is_skipped = arguments.skip.contains(measurement)
+            || (measurement.needs_duckdb() && arguments.skip.contains(&Measurement::Tables));
+        is_named && !is_skipped
+    };
+    let chosen: Vec<Measurement> =
+        Measurement::value_variants().iter().copied().filter(is_chosen).collect();
+
+    // A missing baseline is reported at once, not after the other benchmarks have run.
+    if chosen.iter().any(|measurement| measurement.needs_duckdb()) {
+        tables::check_duckdb(&settings)?;
+    }
+
+    for measurement in chosen {
+        progress(&format!("{} ...", measurement.name()));
+        let rows = measurement.take(&settings).with_context(|| measurement.name())?;
+        table.rows.extend(rows);
+    }
+
+    if arguments.json {
+        crate::print(&serde_json::to_string(&table)?);
+    } else {
+        crate::print(&format!("{} cores\n\n{}", table.cores, table.text()));
+    }
+    Ok(())
+}
+
+fn settings_with_defaults(arguments: &Arguments) -> anyhow::Result<Settings> {
     let quick = arguments.quick;
     let repeats = arguments.repeats.unwrap_or(if quick { 1 } else { REPEATS });
-    let default = if quick { RECORDS_QUICK } else { RECORDS };
+    let records = if quick { RECORDS_QUICK } else { RECORDS };
     let table_rows = if quick { TABLE_ROWS_QUICK } else { TABLE_ROWS };
     let (municipalities, municipality_rows) =
         if quick { MUNICIPALITIES_QUICK } else { MUNICIPALITIES };
     let files = if quick { FILES_QUICK } else { FILES };
     let idle_seconds = if quick { IDLE_SECONDS_QUICK } else { IDLE_SECONDS };
-    let settings = Settings {
+
+    Ok(Settings {
         repeats: usize::from(repeats),
-        records: arguments.records.map_or(Ok(default), usize::try_from)?,
+        records: arguments.records.map_or(Ok(records), usize::try_from)?,
         table_rows: arguments.table_rows.unwrap_or(table_rows),
         municipalities: arguments.municipalities.unwrap_or(municipalities),
         municipality_rows: arguments.municipality_rows.unwrap_or(municipality_rows),
@@ -341,42 +384,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
         corpus: arguments.corpus.clone(),
         python: arguments.python.clone(),
         program: node_program(arguments)?,
-    };
-
-    let mut table = Table {
-        version: env!("CARGO_PKG_VERSION"),
-        cores: std::thread::available_parallelism().map_or(1, usize::from),
-        optimised: !cfg!(debug_assertions),
-        rows: Vec::new(),
-    };
-    if !table.optimised && !quick {
-        progress("warning: this build is not optimised, so the results are not meaningful");
-    }
-
-    let is_chosen = |measurement: &Measurement| {
-        let is_named = arguments.only.is_empty() || arguments.only.contains(measurement);
-        // `--skip tables` leaves out all benchmarks that need DuckDB.
-        let is_skipped = arguments.skip.contains(measurement)
-            || (measurement.needs_duckdb() && arguments.skip.contains(&Measurement::Tables));
-        is_named && !is_skipped
-    };
-    // A missing baseline is reported at once, not after the other benchmarks have run.
-    if Measurement::value_variants().iter().any(|one| one.needs_duckdb() && is_chosen(one)) {
-        tables::check_duckdb(&settings)?;
-    }
-
-    for measurement in Measurement::value_variants().iter().copied().filter(is_chosen) {
-        progress(&format!("{} ...", measurement.name()));
-        let rows = measurement.take(&settings).with_context(|| measurement.name())?;
-        table.rows.extend(rows);
-    }
-
-    if arguments.json {
-        crate::print(&serde_json::to_string(&table)?);
-    } else {
-        crate::print(&format!("{} cores\n\n{}", table.cores, table.text()));
-    }
-    Ok(())
+    })
 }
 
 fn node_program(arguments: &Arguments) -> anyhow::Result<PathBuf> {

@@ -39,39 +39,39 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let records = settings.records.min(RECORDS_MAX);
     let folder = tempfile::tempdir()?;
     progress(&format!("{NAME}: signing and storing {records} records ..."));
-    let mut full = open(folder.path())?;
-    fill_with(&mut full, records)?;
-    let parts = BaselineInputs::of(records)?;
-    let mut took = Vec::new();
+    let mut full_store = open_store(folder.path())?;
+    fill_with(&mut full_store, records)?;
+    let baseline_inputs = BaselineInputs::of(records)?;
+    let mut timings = Vec::new();
     for repeat in 0..settings.repeats {
         progress(&format!("{NAME}: repeat {} of {} ...", repeat + 1, settings.repeats));
-        let busy;
-        (busy, full) = run_once(records, full)?;
-        took.push((busy, parts.floor()?));
+        let cpu_time;
+        (cpu_time, full_store) = time_catch_up(records, full_store)?;
+        timings.push((cpu_time, baseline_inputs.time_components()?));
     }
-    Ok(floor::rows(NAME, records, &took))
+    Ok(floor::rows(NAME, records, &timings))
 }
 
-fn open(folder: &Path) -> anyhow::Result<SledStore> {
+fn open_store(folder: &Path) -> anyhow::Result<SledStore> {
     Ok(SledStore::open(&folder.join("store"), &folder.join("high-water"), federation())?.store)
 }
 
 /// Returns the CPU time to store all records and index them as they arrive, and gives the full
 /// store back.
-fn run_once(records: usize, full: SledStore) -> anyhow::Result<(Duration, SledStore)> {
+fn time_catch_up(records: usize, full_store: SledStore) -> anyhow::Result<(Duration, SledStore)> {
     let folder = tempfile::tempdir()?;
-    let store = open(folder.path())?;
+    let store = open_store(folder.path())?;
     let source = SearchSource::new(ShownReader::new(store.reader(), Hidden::default()));
     let search = Search::open(&folder.path().join("search"))?;
     let mut follower = Follower::new(source, &search)?;
     let near = Replica::open(store, Federation::open(federation()), None, 1, NOW)?;
-    let far = Replica::open(full, Federation::open(federation()), None, 2, NOW)?;
-    let before = of_all_threads();
-    let follow = || {
+    let far = Replica::open(full_store, Federation::open(federation()), None, 2, NOW)?;
+    let cpu_before = of_all_threads();
+    let index_new_records = || {
         while follower.step(Instant::now())? == Step::More {}
         Ok(())
     };
-    let (traffic, mut near, far) = Pair::new(near, far, NOW).reconcile_with(follow)?;
+    let (traffic, mut near, far) = Pair::new(near, far, NOW).reconcile_with(index_new_records)?;
     near.flush()?;
     // The indexer is waiting for more changes, but none will come, so skip ahead to its commit.
     if let Step::CommitAt(due) = follower.step(Instant::now())? {
@@ -81,6 +81,7 @@ fn run_once(records: usize, full: SledStore) -> anyhow::Result<(Duration, SledSt
         search.len() == u64::try_from(records)?,
         "some records are missing from the search index"
     );
-    let busy = cpu_time_when_idle(std::process::id()).saturating_sub(before + traffic.far_busy);
-    Ok((busy, far.into_store()))
+    let cpu_time =
+        cpu_time_when_idle(std::process::id()).saturating_sub(cpu_before + traffic.far_busy);
+    Ok((cpu_time, far.into_store()))
 }

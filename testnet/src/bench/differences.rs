@@ -61,22 +61,22 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     }
 
     let mut rows = Vec::new();
-    for changed in [changes / 5, changes] {
-        let mut found = Vec::new();
+    for changed_agencies in [changes / 5, changes] {
+        let mut exchanges = Vec::new();
         for repeat in 0..settings.repeats {
-            let mut dice = Dice::numbered(u64::try_from(repeat)? + changed);
-            found.push(run_once(&base, scale, changed, &mut dice)?);
+            let mut dice = Dice::numbered(u64::try_from(repeat)? + changed_agencies);
+            exchanges.push(reconcile_after_changes(&base, scale, changed_agencies, &mut dice)?);
         }
 
-        let values = found.iter().map(|traffic| figure(traffic.overhead())).collect();
+        let values = exchanges.iter().map(|traffic| figure(traffic.overhead())).collect();
         let what = format!(
-            "overhead of {changes} changes in {changed} of {agencies} agencies, {total} records"
+            "overhead of {changes} changes in {changed_agencies} of {agencies} agencies, {total} records"
         );
         let row = Row::new(NAME, what, Unit::Bytes, values).at_most(15.0 * 1024.0);
-        rows.push(row.note(found.first().map_or(String::new(), describe_traffic)));
+        rows.push(row.note(exchanges.first().map_or(String::new(), describe_traffic)));
 
-        let heads = found.iter().filter_map(|traffic| traffic.overheads.get(HEADS).copied());
-        let what = format!("share of that overhead taken by the {changed} signed heads");
+        let heads = exchanges.iter().filter_map(|traffic| traffic.overheads.get(HEADS).copied());
+        let what = format!("share of that overhead taken by the {changed_agencies} signed heads");
         rows.push(Row::new(NAME, what, Unit::Bytes, heads.map(figure).collect()));
     }
     Ok(rows)
@@ -97,14 +97,14 @@ fn describe_traffic(traffic: &Traffic) -> String {
 }
 
 /// Applies changes from `changed` agencies to one of two equal replicas, and reconciles the two.
-fn run_once(
+fn reconcile_after_changes(
     base: &MemoryStore,
     scale: Scale,
-    changed: u64,
+    changed_agencies: u64,
     dice: &mut Dice,
 ) -> anyhow::Result<Traffic> {
     let mut agencies = BTreeSet::new();
-    while u64::try_from(agencies.len())? < changed {
+    while u64::try_from(agencies.len())? < changed_agencies {
         agencies.insert(dice.below(scale.agencies));
     }
     let catalogues = base.catalogues()?;
@@ -113,9 +113,17 @@ fn run_once(
         let id = Publisher::numbered(agency).id();
         let catalogue = catalogues.iter().find(|catalogue| catalogue.id() == id);
         let catalogue = catalogue.context("an agency has no catalogue")?;
-        let bytes = change(base, agency, catalogue, scale, scale.changes / changed, dice)?;
+        let announcement = announce_updates(
+            base,
+            agency,
+            catalogue,
+            scale,
+            scale.changes / changed_agencies,
+            dice,
+        )?;
         let from = NodeId::from_bytes([9; 32]);
-        let Ok(outputs) = far.handle(Input::Announced { from, token: agency, bytes }, NOW);
+        let Ok(outputs) =
+            far.handle(Input::Announced { from, token: agency, bytes: announcement }, NOW);
         let verdict = Verdict::Accept;
         ensure!(outputs.contains(&Output::Judge { token: agency, verdict }), "{outputs:?}");
     }
@@ -125,7 +133,7 @@ fn run_once(
 }
 
 /// Returns an announcement in which an agency updates `count` of its datasets.
-fn change(
+fn announce_updates(
     store: &MemoryStore,
     agency: u64,
     catalogue: &Catalogue,
@@ -134,25 +142,25 @@ fn change(
     dice: &mut Dice,
 ) -> anyhow::Result<Vec<u8>> {
     let publisher = Publisher::numbered(agency);
-    let mut numbers = BTreeSet::new();
-    while u64::try_from(numbers.len())? < count.min(scale.records_per_agency) {
-        numbers.insert(1 + dice.below(scale.records_per_agency));
+    let mut dataset_numbers = BTreeSet::new();
+    while u64::try_from(dataset_numbers.len())? < count.min(scale.records_per_agency) {
+        dataset_numbers.insert(1 + dice.below(scale.records_per_agency));
     }
 
     let mut position = catalogue.cursor;
     let mut remove = Vec::new();
     let mut put = Vec::new();
-    for number in numbers {
-        let old = store.record(&publisher.id(), Position { epoch: 0, seq: number })?;
-        remove.extend(old);
+    for number in dataset_numbers {
+        let replaced = store.record(&publisher.id(), Position { epoch: 0, seq: number })?;
+        remove.extend(replaced);
         position = position.next();
         put.push(short(&publisher, position, number, "Luftkvalitet, rättad"));
     }
 
-    let after = publisher.batch(catalogue, &remove, &put).catalogue;
+    let updated_catalogue = publisher.batch(catalogue, &remove, &put).catalogue;
     let announcement = Announcement {
         statements: publisher.agency.statements().to_vec(),
-        head: head_after(agency, &after, position.next())?.bytes().to_vec(),
+        head: head_after(agency, &updated_catalogue, position.next())?.bytes().to_vec(),
         records: put.iter().map(|record| record.bytes().to_vec()).collect(),
     };
     Ok(announcement.encode())

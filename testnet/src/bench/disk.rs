@@ -26,24 +26,24 @@ const FOLDERS: [&str; 3] = ["swedish", "norwegian", "european"];
 
 /// Runs the benchmark.
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
-    let (statements, source) = statements(settings);
-    let wanted = (settings.records / 4).max(1);
+    let (statements, source) = corpus_statements(settings);
+    let records_min = (settings.records / 4).max(1);
     let mut on_disk = Vec::new();
     let mut compacted = Vec::new();
     let mut bundled = Vec::new();
     let mut signed = Vec::new();
-    let mut count = 0;
+    let mut record_count = 0;
 
     for _ in 0..settings.repeats {
         let folder = tempfile::tempdir()?;
         let dir = folder.path().join("store");
-        let mark = folder.path().join("high-water");
-        let mut store = SledStore::open(&dir, &mark, federation())?.store;
+        let high_water = folder.path().join("high-water");
+        let mut store = SledStore::open(&dir, &high_water, federation())?.store;
 
-        count = 0;
-        let mut bytes = 0;
+        record_count = 0;
+        let mut signed_bytes = 0;
         for agency in 0.. {
-            if count >= wanted {
+            if record_count >= records_min {
                 break;
             }
             let publisher = Publisher::numbered(agency);
@@ -51,23 +51,23 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
                 .zip(&statements)
                 .map(|(seq, statement)| publisher.sign(Position { epoch: 0, seq }, statement));
             let records: Vec<_> = records.collect();
-            count += records.len();
-            bytes += records.iter().map(|record| record.bytes().len()).sum::<usize>();
+            record_count += records.len();
+            signed_bytes += records.iter().map(|record| record.bytes().len()).sum::<usize>();
             fill(&mut store, &publisher, records.into_iter())?;
         }
         store.flush()?;
         drop(store);
 
-        on_disk.push(figure(bytes_in(&dir)?) / figure(count));
+        on_disk.push(figure(bytes_in(&dir)?) / figure(record_count));
         storage::compact(&dir)?;
-        compacted.push(figure(bytes_in(&dir)?) / figure(count));
+        compacted.push(figure(bytes_in(&dir)?) / figure(record_count));
         let entries = records_of(&dir)?;
-        let values = entries.iter().map(|(_, value)| value.len()).sum::<usize>();
-        bundled.push(figure(values) / figure(count));
-        signed.push(figure(bytes) / figure(count));
+        let bundle_bytes = entries.iter().map(|(_, value)| value.len()).sum::<usize>();
+        bundled.push(figure(bundle_bytes) / figure(record_count));
+        signed.push(figure(signed_bytes) / figure(record_count));
     }
 
-    let note = format!("{count} records, {source}");
+    let note = format!("{record_count} records, {source}");
     let ratios = on_disk.iter().zip(&bundled).map(|(store, bundled)| store / bundled).collect();
     Ok(vec![
         Row::new(NAME, "store size / size of its compressed bundles", Unit::Ratio, ratios)
@@ -89,13 +89,13 @@ fn describe_entries(file: &Path, described: &[Statement]) -> String {
 
 /// Returns the statements of the real catalogues and a note about their source. Without a corpus,
 /// the statements are fictional.
-fn statements(settings: &Settings) -> (Vec<Statement>, String) {
-    let own = Publisher::numbered(0).id();
+fn corpus_statements(settings: &Settings) -> (Vec<Statement>, String) {
+    let agency = Publisher::numbered(0).id();
     let mut statements = Vec::new();
     let mut catalogues = 0;
     for file in corpus(&settings.corpus, &FOLDERS) {
         let Ok(bytes) = fs::read(&file) else { continue };
-        match import::read(&bytes, &ImportOptions::default(), &own) {
+        match import::read(&bytes, &ImportOptions::default(), &agency) {
             Ok(imported) => {
                 catalogues += 1;
                 let entries = imported.entries.iter();

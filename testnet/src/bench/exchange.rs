@@ -56,12 +56,12 @@ impl Traffic {
         self.overheads.values().sum()
     }
 
-    fn count(&mut self, what: &'static str, bytes: usize) {
+    fn add_overhead(&mut self, what: &'static str, bytes: usize) {
         *self.overheads.entry(what).or_default() += bytes;
     }
 
     fn count_request(&mut self, request: &Request, bytes: usize) {
-        let what = match request {
+        let category = match request {
             Request::Status { .. } => "roots",
             Request::Summaries { .. } => "bucket requests",
             Request::Heads { .. } => "head requests",
@@ -69,52 +69,52 @@ impl Traffic {
             Request::Map { .. } | Request::Records { .. } => "repair requests",
             Request::Membership(_) => "membership",
         };
-        self.count(what, bytes);
+        self.add_overhead(category, bytes);
     }
 
     fn count_response(&mut self, response: &Response, bytes: usize) {
-        let sum = |list: &[Vec<u8>]| list.iter().map(Vec::len).sum::<usize>();
-        let counted = match response {
+        let total_bytes = |list: &[Vec<u8>]| list.iter().map(Vec::len).sum::<usize>();
+        let payload_bytes = match response {
             Response::Same | Response::NotReady => {
-                self.count("roots", bytes);
+                self.add_overhead("roots", bytes);
                 bytes
             }
             Response::Buckets(_) => {
-                self.count("bucket digests", bytes);
+                self.add_overhead("bucket digests", bytes);
                 bytes
             }
             Response::Summaries(_) => {
-                self.count("head summaries", bytes);
+                self.add_overhead("head summaries", bytes);
                 bytes
             }
             Response::Heads(heads) => {
-                let statements = heads.iter().map(|one| sum(&one.statements)).sum();
-                let signed = heads.iter().map(|one| one.head.len()).sum();
-                self.count("agency statements", statements);
-                self.count(HEADS, signed);
+                let statements = heads.iter().map(|entry| total_bytes(&entry.statements)).sum();
+                let signed = heads.iter().map(|entry| entry.head.len()).sum();
+                self.add_overhead("agency statements", statements);
+                self.add_overhead(HEADS, signed);
                 statements + signed
             }
             Response::Page(page) => {
-                let records = sum(&page.records);
+                let records = total_bytes(&page.records);
                 self.records += records;
-                self.count(HEADS, page.head.len());
+                self.add_overhead(HEADS, page.head.len());
                 records + page.head.len()
             }
             Response::Membership(_) => {
-                self.count("membership", bytes);
+                self.add_overhead("membership", bytes);
                 bytes
             }
             Response::Map { .. } => {
-                self.count("repairs", bytes);
+                self.add_overhead("repairs", bytes);
                 bytes
             }
             Response::Records { records, .. } => {
-                let records = sum(records);
+                let records = total_bytes(records);
                 self.records += records;
                 records
             }
         };
-        self.count("envelopes", bytes.saturating_sub(counted));
+        self.add_overhead("envelopes", bytes.saturating_sub(payload_bytes));
     }
 }
 
@@ -144,10 +144,10 @@ impl<N: Store, F: Store> Pair<N, F> {
         mut self,
         mut after_message: impl FnMut() -> anyhow::Result<()>,
     ) -> anyhow::Result<(Traffic, Replica<N>, Replica<F>)> {
-        self.feed(Side::Near, Input::Connected(node(Side::Far)))?;
-        self.feed(Side::Far, Input::Connected(node(Side::Near)))?;
-        while let Some(letter) = self.in_transit.pop_front() {
-            self.deliver(letter)?;
+        self.feed(Side::Near, Input::Connected(node_id(Side::Far)))?;
+        self.feed(Side::Far, Input::Connected(node_id(Side::Near)))?;
+        while let Some(envelope) = self.in_transit.pop_front() {
+            self.deliver(envelope)?;
             after_message()?;
         }
         if self.near.root() != self.far.root() {
@@ -156,22 +156,22 @@ impl<N: Store, F: Store> Pair<N, F> {
         Ok((self.traffic, self.near, self.far))
     }
 
-    fn deliver(&mut self, letter: Envelope) -> anyhow::Result<()> {
-        let Envelope { to, id, is_response, bytes } = letter;
+    fn deliver(&mut self, envelope: Envelope) -> anyhow::Result<()> {
+        let Envelope { to, id, is_response, bytes } = envelope;
         let watch = Stopwatch::start();
         let input = if is_response {
             Input::Answered { id, response: Response::decode(&bytes)? }
         } else {
-            let from = node(if to == Side::Near { Side::Far } else { Side::Near });
+            let from = node_id(if to == Side::Near { Side::Far } else { Side::Near });
             Input::Requested { from, token: id, request: Request::decode(&bytes)? }
         };
-        self.handled(to, watch);
+        self.count_cpu_time(to, watch);
         self.feed(to, input)
     }
 
-    fn handled(&mut self, side: Side, watch: Stopwatch) {
+    fn count_cpu_time(&mut self, side: Side, watch: Stopwatch) {
         if side == Side::Far {
-            self.traffic.far_busy += watch.stop().1;
+            self.traffic.far_busy += watch.cpu_time();
         }
     }
 
@@ -182,7 +182,7 @@ impl<N: Store, F: Store> Pair<N, F> {
             Side::Near => self.near.handle(input, self.now)?,
             Side::Far => self.far.handle(input, self.now)?,
         };
-        self.handled(side, watch);
+        self.count_cpu_time(side, watch);
 
         let other = if side == Side::Near { Side::Far } else { Side::Near };
         for output in outputs {
@@ -195,14 +195,14 @@ impl<N: Store, F: Store> Pair<N, F> {
                 Output::Respond { token, response } => {
                     let watch = Stopwatch::start();
                     let bytes = response.encode();
-                    self.handled(side, watch);
+                    self.count_cpu_time(side, watch);
                     self.traffic.count_response(&response, bytes.len() + FRAME_BYTES);
                     self.send(Envelope { to: other, id: token, is_response: true, bytes });
                 }
                 Output::Verify { id, checks } => {
                     let watch = Stopwatch::start();
                     let holds = checks.iter().map(Check::holds).collect();
-                    self.handled(side, watch);
+                    self.count_cpu_time(side, watch);
                     self.feed(side, Input::Verified { id, holds })?;
                 }
                 Output::Event(Event::Blamed { reason, .. }) => {
@@ -214,12 +214,12 @@ impl<N: Store, F: Store> Pair<N, F> {
         Ok(())
     }
 
-    fn send(&mut self, letter: Envelope) {
+    fn send(&mut self, envelope: Envelope) {
         self.traffic.messages += 1;
-        self.in_transit.push_back(letter);
+        self.in_transit.push_back(envelope);
     }
 }
 
-fn node(side: Side) -> NodeId {
+fn node_id(side: Side) -> NodeId {
     NodeId::from_bytes([if side == Side::Near { 1 } else { 2 }; 32])
 }

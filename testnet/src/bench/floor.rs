@@ -68,13 +68,13 @@ impl BaselineInputs {
     }
 
     /// Times each component.
-    pub(super) fn floor(&self) -> anyhow::Result<Baseline> {
+    pub(super) fn time_components(&self) -> anyhow::Result<Baseline> {
         let folder = tempfile::tempdir()?;
         let bare = Bare::of(&Search::open(&folder.path().join("tantivy"))?)?;
         let prepared = bare.prepare(&self.documents);
         Ok(Baseline {
-            tantivy: self.cost(|| Ok(bare.index(prepared)?))?,
-            signature: self.cost(|| {
+            tantivy: self.microseconds_per_record(|| Ok(bare.index(prepared)?))?,
+            signature: self.microseconds_per_record(|| {
                 for (key, record) in self.signers.iter().zip(&self.signed) {
                     // A record ends with its signature. It covers other bytes than those given
                     // here, but verification fails only in its last step, so the cost is the same.
@@ -83,12 +83,16 @@ impl BaselineInputs {
                 }
                 Ok(())
             })?,
-            sled: self
-                .cost(|| write_to_plain_sled(&self.bundles, &folder.path().join("bundles")))?,
+            sled: self.microseconds_per_record(|| {
+                write_to_plain_sled(&self.bundles, &folder.path().join("bundles"))
+            })?,
         })
     }
 
-    fn cost(&self, work: impl FnOnce() -> anyhow::Result<()>) -> anyhow::Result<f64> {
+    fn microseconds_per_record(
+        &self,
+        work: impl FnOnce() -> anyhow::Result<()>,
+    ) -> anyhow::Result<f64> {
         let before = of_all_threads();
         work()?;
         // Work that is shorter than a clock tick must not count as zero.
@@ -98,25 +102,36 @@ impl BaselineInputs {
 }
 
 /// Returns the result rows, given the CPU time and the baseline of each repeat.
-pub(super) fn rows(name: &'static str, records: usize, took: &[(Duration, Baseline)]) -> Vec<Row> {
-    let row = |what: &str, unit, of: fn(f64, &Baseline) -> f64| {
-        let each =
-            took.iter().map(|(busy, floor)| of(busy.as_secs_f64() * 1e6 / figure(records), floor));
-        Row::new(name, format!("{what}, {records} records"), unit, each.collect())
-    };
-    let by_parts =
-        row("CPU time / (`verify_strict` + sled + tantivy)", Unit::Ratio, |ours, floor| {
-            ours / (floor.signature + floor.sled + floor.tantivy)
+pub(super) fn rows(
+    name: &'static str,
+    records: usize,
+    timings: &[(Duration, Baseline)],
+) -> Vec<Row> {
+    let row = |what: &str, unit, value_of: fn(f64, &Baseline) -> f64| {
+        let values = timings.iter().map(|(cpu_time, baseline)| {
+            value_of(cpu_time.as_secs_f64() * 1e6 / figure(records), baseline)
         });
-    let mut by_parts = by_parts.at_most(1.3);
+        Row::new(name, format!("{what}, {records} records"), unit, values.collect())
+    };
+    let ratio_to_baseline = row(
+        "CPU time / (`verify_strict` + sled + tantivy)",
+        Unit::Ratio,
+        |dela_micros, baseline| {
+            dela_micros / (baseline.signature + baseline.sled + baseline.tantivy)
+        },
+    );
+    let mut ratio_to_baseline = ratio_to_baseline.at_most(1.3);
     if records > RECORDS_MAX {
-        by_parts = by_parts.note(format!("the baseline was measured with {RECORDS_MAX} records"));
+        ratio_to_baseline =
+            ratio_to_baseline.note(format!("the baseline was measured with {RECORDS_MAX} records"));
     }
     vec![
-        by_parts,
-        row("CPU time per record, stored and searchable", Unit::Microseconds, |ours, _| ours),
-        row("`verify_strict` per record", Unit::Microseconds, |_, floor| floor.signature),
-        row("sled per record", Unit::Microseconds, |_, floor| floor.sled),
-        row("tantivy per record", Unit::Microseconds, |_, floor| floor.tantivy),
+        ratio_to_baseline,
+        row("CPU time per record, stored and searchable", Unit::Microseconds, |dela_micros, _| {
+            dela_micros
+        }),
+        row("`verify_strict` per record", Unit::Microseconds, |_, baseline| baseline.signature),
+        row("sled per record", Unit::Microseconds, |_, baseline| baseline.sled),
+        row("tantivy per record", Unit::Microseconds, |_, baseline| baseline.tantivy),
     ]
 }

@@ -33,79 +33,79 @@ const FILE: &str = "SCB-dcat-ap-2.xml";
 /// The number of fictional datasets used if that file is missing.
 const DATASETS: u64 = 1_159;
 
-/// The timings of one import. The `_busy` fields are CPU time, where the system reports it, which
+/// The timings of one import. The `_cpu` fields are CPU time, where the system reports it, which
 /// other load on the machine does not affect.
 struct ImportTimes {
     parsing: Duration,
-    parsing_busy: Option<Duration>,
-    reading_busy: Option<Duration>,
+    parsing_cpu: Option<Duration>,
+    reading_cpu: Option<Duration>,
     /// The time to sign the entries. With `storing`, it is the minimum cost of making them durable.
     signing: Duration,
     storing: Duration,
-    whole: Duration,
-    whole_busy: Option<Duration>,
+    import: Duration,
+    import_cpu: Option<Duration>,
 }
 
 /// Runs the benchmark.
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
-    let (bytes, source) = file(settings)?;
-    let mut took = Vec::new();
+    let (bytes, source) = catalogue_file(settings)?;
+    let mut repeats = Vec::new();
     for _ in 0..settings.repeats {
-        took.push(run_once(settings, &bytes)?);
+        repeats.push(time_import(settings, &bytes)?);
     }
 
-    let by = |value: Duration, parsing: Duration| value.as_secs_f64() / parsing.as_secs_f64();
-    let busy = |value: fn(&ImportTimes) -> Option<Duration>| {
-        let of = |one| Some(by(value(one)?, one.parsing_busy?));
-        took.iter().filter_map(of).collect::<Vec<f64>>()
+    let ratio = |value: Duration, parsing: Duration| value.as_secs_f64() / parsing.as_secs_f64();
+    let cpu_ratios = |value: fn(&ImportTimes) -> Option<Duration>| {
+        let cpu_ratio = |times: &ImportTimes| Some(ratio(value(times)?, times.parsing_cpu?));
+        repeats.iter().filter_map(cpu_ratio).collect::<Vec<f64>>()
     };
     let milliseconds = |value: fn(&ImportTimes) -> Duration| {
-        took.iter().map(|one| value(one).as_secs_f64() * 1_000.0).collect::<Vec<f64>>()
+        repeats.iter().map(|times| value(times).as_secs_f64() * 1_000.0).collect::<Vec<f64>>()
     };
 
-    let whole = took.iter().map(|one| by(one.whole, one.parsing)).collect();
+    let import_ratios = repeats.iter().map(|times| ratio(times.import, times.parsing)).collect();
     let mut rows = vec![
-        Row::new(NAME, "import time over HTTP / parsing time", Unit::Ratio, whole)
+        Row::new(NAME, "import time over HTTP / parsing time", Unit::Ratio, import_ratios)
             .at_most(3.0)
             .note(source),
     ];
 
-    let least =
-        took.iter().map(|one| by(one.parsing + one.signing + one.storing, one.parsing)).collect();
+    let minimum_ratios = repeats
+        .iter()
+        .map(|times| ratio(times.parsing + times.signing + times.storing, times.parsing))
+        .collect();
     rows.push(Row::new(
         NAME,
         "(parsing + signing + storing time) / parsing time",
         Unit::Ratio,
-        least,
+        minimum_ratios,
     ));
 
-    let of_processor = [
-        ("import CPU time over HTTP / parsing CPU time", busy(|one| one.whole_busy)),
+    let cpu_figures = [
+        ("import CPU time over HTTP / parsing CPU time", cpu_ratios(|times| times.import_cpu)),
         (
             "CPU time to parse and split into records / parsing CPU time",
-            busy(|one| one.reading_busy),
+            cpu_ratios(|times| times.reading_cpu),
         ),
     ];
-    let known = of_processor.into_iter().filter(|(_, values)| !values.is_empty());
-    rows.extend(known.map(|(what, values)| Row::new(NAME, what, Unit::Ratio, values)));
+    let measured = cpu_figures.into_iter().filter(|(_, values)| !values.is_empty());
+    rows.extend(measured.map(|(what, values)| Row::new(NAME, what, Unit::Ratio, values)));
 
-    rows.push(Row::new(
-        NAME,
-        "import time over HTTP",
-        Unit::Milliseconds,
-        milliseconds(|one| one.whole),
-    ));
-    rows.push(Row::new(NAME, "parsing time", Unit::Milliseconds, milliseconds(|one| one.parsing)));
-    rows.push(Row::new(NAME, "signing time", Unit::Milliseconds, milliseconds(|one| one.signing)));
-    rows.push(Row::new(NAME, "storing time", Unit::Milliseconds, milliseconds(|one| one.storing)));
+    let time_row = |what: &str, values| Row::new(NAME, what, Unit::Milliseconds, values);
+    rows.extend([
+        time_row("import time over HTTP", milliseconds(|times| times.import)),
+        time_row("parsing time", milliseconds(|times| times.parsing)),
+        time_row("signing time", milliseconds(|times| times.signing)),
+        time_row("storing time", milliseconds(|times| times.storing)),
+    ]);
     Ok(rows)
 }
 
-fn file(settings: &Settings) -> anyhow::Result<(Vec<u8>, String)> {
-    let found = corpus(&settings.corpus, &["swedish"]).into_iter();
-    let mut found = found.filter(|path| path.file_name().is_some_and(|name| name == FILE));
+fn catalogue_file(settings: &Settings) -> anyhow::Result<(Vec<u8>, String)> {
+    let mut paths = corpus(&settings.corpus, &["swedish"]).into_iter();
+    let real_file = paths.find(|path| path.file_name().is_some_and(|name| name == FILE));
     if !settings.quick
-        && let Some(path) = found.next()
+        && let Some(path) = real_file
     {
         let bytes = fs::read(&path)?;
         let note = format!("the real file {FILE}, {} bytes", bytes.len());
@@ -117,8 +117,8 @@ fn file(settings: &Settings) -> anyhow::Result<(Vec<u8>, String)> {
     Ok((bytes, format!("{count} fictional datasets")))
 }
 
-fn run_once(settings: &Settings, bytes: &[u8]) -> anyhow::Result<ImportTimes> {
-    let (parsing, parsing_busy) = timed(|| {
+fn time_import(settings: &Settings, bytes: &[u8]) -> anyhow::Result<ImportTimes> {
+    let (parsing, parsing_cpu) = timed(|| {
         let mut triples: usize = 0;
         for triple in RdfXmlParser::new().lenient().for_slice(bytes) {
             triple.context("the file is not valid RDF/XML")?;
@@ -135,7 +135,7 @@ fn run_once(settings: &Settings, bytes: &[u8]) -> anyhow::Result<ImportTimes> {
         is_wanted: true,
     };
     let mut entries = Vec::new();
-    let (reading, reading_busy) = timed(|| {
+    let (reading, reading_cpu) = timed(|| {
         entries = reading::read(&task, bytes, &NoWeb)?.unwrap_or_default().statements;
         Ok(())
     })?;
@@ -152,18 +152,18 @@ fn run_once(settings: &Settings, bytes: &[u8]) -> anyhow::Result<ImportTimes> {
         base: None,
     };
     let process = cluster.members.first().and_then(crate::cluster::Member::process_id);
-    let before = process.and_then(processor::of_process);
+    let cpu_before = process.and_then(processor::of_process);
     let begun = Instant::now();
     let report = client.import(upload, ImportOptions::default())?.value;
-    let whole = begun.elapsed();
-    let after = process.and_then(processor::of_process);
-    let whole_busy = before.zip(after).map(|(before, after)| after.saturating_sub(before));
+    let import = begun.elapsed();
+    let cpu_after = process.and_then(processor::of_process);
+    let import_cpu = cpu_before.zip(cpu_after).map(|(before, after)| after.saturating_sub(before));
     ensure!(figure(report.created) >= figure(entries.len()), "some entries were not imported");
     progress(&format!(
-        "{NAME}: {} datasets in {whole:.2?}; reading {reading:.2?}, parsing alone {parsing:.2?}",
+        "{NAME}: {} datasets in {import:.2?}; reading {reading:.2?}, parsing alone {parsing:.2?}",
         report.datasets
     ));
-    Ok(ImportTimes { parsing, parsing_busy, reading_busy, signing, storing, whole, whole_busy })
+    Ok(ImportTimes { parsing, parsing_cpu, reading_cpu, signing, storing, import, import_cpu })
 }
 
 /// Returns the times to sign the entries and to store them durably, which every import must do.

@@ -30,6 +30,10 @@ const REST: Duration = Duration::from_secs(10);
 /// The number of clock ticks per second in Linux's process times.
 const TICKS_PER_SECOND: f64 = 100.0;
 
+/// The index of a node that imports, and of the one that only replicates.
+const IMPORTER: usize = 0;
+const REPLICA: usize = 2;
+
 /// The resident memory of a process, in megabytes.
 #[derive(Debug, Clone, Copy)]
 pub(super) struct Resident {
@@ -44,42 +48,48 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
         return Ok(Vec::new());
     }
     let datasets = u64::try_from((settings.records / 4).max(2))?;
-    let rest = if settings.quick { Duration::from_millis(100) } else { REST };
+    let idle_time = if settings.quick { Duration::from_millis(100) } else { REST };
     let mut cluster = Cluster::start(&settings.program, sample::agencies(3), None)?;
-    sleep(rest);
-    let empty = resident(&cluster, 2)?;
+    sleep(idle_time);
+    let empty = resident(&cluster, REPLICA)?;
+
     progress(&format!("{NAME}: importing {datasets} datasets ..."));
     for (index, member) in cluster.members.iter().take(2).enumerate() {
         let first = u64::try_from(index)? * (datasets / 2);
         import(&member.client, first..first + datasets / 2)?;
     }
-    let expected = datasets / 2 * 2;
-    cluster.wait_for_agreement(expected)?;
-    sleep(rest);
-    let importer = resident(&cluster, 0)?;
-    let replica = resident(&cluster, 2)?;
-    let before = ticks(&cluster, 2)?;
-    sleep(rest);
-    let busy = (ticks(&cluster, 2)? - before) / TICKS_PER_SECOND / rest.as_secs_f64() * 100.0;
-    let folder = cluster.members.get(2).context("the cluster has too few nodes")?.data.clone();
-    let search = bytes_in(&folder.join("search"))?;
-    cluster.restart(2)?;
-    cluster.wait_for(2, "all datasets to be searchable again", |status| {
-        status.datasets >= expected && status.search_behind == 0
+    let imported = datasets / 2 * 2;
+    cluster.wait_for_agreement(imported)?;
+    sleep(idle_time);
+    let importer = resident(&cluster, IMPORTER)?;
+    let replica = resident(&cluster, REPLICA)?;
+
+    let ticks_before = cpu_ticks(&cluster, REPLICA)?;
+    sleep(idle_time);
+    let idle_cpu_percent =
+        (cpu_ticks(&cluster, REPLICA)? - ticks_before) / TICKS_PER_SECOND / idle_time.as_secs_f64()
+            * 100.0;
+    let folder =
+        cluster.members.get(REPLICA).context("the cluster has too few nodes")?.data.clone();
+    let index_bytes = bytes_in(&folder.join("search"))?;
+
+    cluster.restart(REPLICA)?;
+    cluster.wait_for(REPLICA, "all datasets to be searchable again", |status| {
+        status.datasets >= imported && status.search_behind == 0
     })?;
-    sleep(rest);
-    let restarted = resident(&cluster, 2)?;
+    sleep(idle_time);
+    let restarted = resident(&cluster, REPLICA)?;
 
     let row = |what: &str, resident: Resident| {
         Row::new(
             NAME,
-            format!("{what}, {expected} datasets"),
+            format!("{what}, {imported} datasets"),
             Unit::Megabytes,
             vec![resident.total],
         )
         .note(format!("{:.1} MB is anonymous memory; the rest is mapped files", resident.anonymous))
     };
-    let per_record = (restarted.anonymous - empty.anonymous) * 1e6 / figure(expected);
+    let per_record = (restarted.anonymous - empty.anonymous) * 1e6 / figure(imported);
     Ok(vec![
         row("resident after replicating", replica).at_most(150.0),
         row("resident after importing half", importer).at_most(150.0),
@@ -91,12 +101,13 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
             Unit::Bytes,
             vec![per_record],
         ),
-        Row::new(NAME, "idle CPU usage, of one core", Unit::Percent, vec![busy]).at_most(1.0),
+        Row::new(NAME, "idle CPU usage, of one core", Unit::Percent, vec![idle_cpu_percent])
+            .at_most(1.0),
         Row::new(
             NAME,
             "search index size per record",
             Unit::Bytes,
-            vec![figure(search) / figure(expected)],
+            vec![figure(index_bytes) / figure(imported)],
         ),
     ])
 }
@@ -110,7 +121,7 @@ fn import(client: &Client, numbers: std::ops::Range<u64>) -> anyhow::Result<()> 
 }
 
 pub(super) fn resident(cluster: &Cluster, index: usize) -> anyhow::Result<Resident> {
-    let status = proc(cluster, index, "status")?;
+    let status = read_proc_file(cluster, index, "status")?;
     let kilobytes = |name: &str| {
         let line = status.lines().find_map(|line| line.strip_prefix(name));
         let number = line.and_then(|line| line.split_whitespace().next());
@@ -126,8 +137,8 @@ pub(super) fn resident(cluster: &Cluster, index: usize) -> anyhow::Result<Reside
 }
 
 /// Returns a node's CPU time, in clock ticks.
-fn ticks(cluster: &Cluster, index: usize) -> anyhow::Result<f64> {
-    let stat = proc(cluster, index, "stat")?;
+fn cpu_ticks(cluster: &Cluster, index: usize) -> anyhow::Result<f64> {
+    let stat = read_proc_file(cluster, index, "stat")?;
     let (_, after_name) = stat.rsplit_once(") ").context("/proc/PID/stat is malformed")?;
     let fields: Vec<&str> = after_name.split(' ').collect();
     match (fields.get(11), fields.get(12)) {
@@ -136,7 +147,7 @@ fn ticks(cluster: &Cluster, index: usize) -> anyhow::Result<f64> {
     }
 }
 
-fn proc(cluster: &Cluster, index: usize, file: &str) -> anyhow::Result<String> {
+fn read_proc_file(cluster: &Cluster, index: usize, file: &str) -> anyhow::Result<String> {
     let member = cluster.members.get(index).context("the cluster has no such node")?;
     let mut path = String::from("/proc/");
     write!(path, "{}/{file}", member.process_id().context("the node is not running")?)?;

@@ -15,7 +15,7 @@ use super::memory::resident;
 use super::pages::fill_store;
 use super::population::{FEDERATION, bytes_in};
 use super::processor::{cpu_time_when_idle, of_process};
-use super::table::{Row, Unit, figure, quantile};
+use super::table::{MEDIAN, P99, Row, Unit, figure, quantile};
 use super::{Settings, progress, search};
 use crate::cluster::Cluster;
 use crate::sample;
@@ -44,28 +44,34 @@ struct SyncResult {
 
 /// Runs the benchmark.
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
-    let parts = BaselineInputs::of(settings.records)?;
-    let (mut rows, each) = of(settings, &parts, settings.records, settings.repeats)?;
+    let baseline_inputs = BaselineInputs::of(settings.records)?;
+    let (mut rows, seconds_per_record) =
+        measure_syncs(settings, &baseline_inputs, settings.records, settings.repeats)?;
     if settings.large {
-        let many = settings.records * LARGE_TIMES;
-        let (more, each_of_many) = of(settings, &parts, many, 1)?;
-        rows.extend(more);
-        let what = format!("sync time per record, {many} records / {} records", settings.records);
-        rows.push(Row::new(NAME, what, Unit::Ratio, vec![each_of_many / each]).at_most(1.5));
+        let large_records = settings.records * LARGE_TIMES;
+        let (large_rows, large_seconds_per_record) =
+            measure_syncs(settings, &baseline_inputs, large_records, 1)?;
+        rows.extend(large_rows);
+        let what =
+            format!("sync time per record, {large_records} records / {} records", settings.records);
+        rows.push(
+            Row::new(NAME, what, Unit::Ratio, vec![large_seconds_per_record / seconds_per_record])
+                .at_most(1.5),
+        );
     }
     Ok(rows)
 }
 
 /// Returns the result rows for this many records, and the median time per record until all were
 /// searchable.
-fn of(
+fn measure_syncs(
     settings: &Settings,
-    parts: &BaselineInputs,
+    baseline_inputs: &BaselineInputs,
     records: usize,
     repeats: usize,
 ) -> anyhow::Result<(Vec<Row>, f64)> {
     let datasets = u64::try_from(records)?;
-    let patience = TIMEOUT_PER_THOUSAND.saturating_mul(u32::try_from(datasets / 1_000 + 1)?);
+    let timeout = TIMEOUT_PER_THOUSAND.saturating_mul(u32::try_from(datasets / 1_000 + 1)?);
     let mut cluster = Cluster::prepare(&settings.program, sample::agencies(1), None)?;
     let member = cluster.member(0)?;
     member.federation = Some(FEDERATION.to_owned());
@@ -73,45 +79,46 @@ fn of(
     fill_store(member, datasets)?;
 
     cluster.start_all()?;
-    cluster.wait_longer_for(0, patience, "everything to be searchable", |status| {
+    cluster.wait_longer_for(0, timeout, "everything to be searchable", |status| {
         status.search_behind == 0 && status.datasets >= datasets
     })?;
     cpu_time_when_idle(cluster.member(0)?.process_id().context("the node is not running")?);
 
-    let mut arrivals = Vec::new();
-    let mut took = Vec::new();
+    let mut syncs = Vec::new();
+    let mut timings = Vec::new();
     for repeat in 0..repeats {
         progress(&format!("{NAME}: repeat {} of {repeats} ...", repeat + 1));
-        let arrival = sync_new_node(settings, &mut cluster, (datasets, patience))?;
-        took.push((arrival.busy, parts.floor()?));
-        arrivals.push(arrival);
+        let sync = sync_new_node(settings, &mut cluster, datasets, timeout)?;
+        timings.push((sync.busy, baseline_inputs.time_components()?));
+        syncs.push(sync);
     }
 
-    let row = |what: &str, unit, of: fn(&SyncResult) -> f64| {
+    let row = |what: &str, unit, value_of: fn(&SyncResult) -> f64| {
         let what = format!("{what}, {records} records");
-        Row::new(NAME, what, unit, arrivals.iter().map(of).collect())
+        Row::new(NAME, what, unit, syncs.iter().map(value_of).collect())
     };
-    let mut rows = floor::rows(NAME, records, &took);
+    let mut rows = floor::rows(NAME, records, &timings);
     rows.extend([
-        row("time until all are stored", Unit::Seconds, |one| one.stored),
-        row("time until all are searchable", Unit::Seconds, |one| one.searchable),
-        row("average busy cores during the sync", Unit::Ratio, |one| one.cores),
-        row("resident memory after the sync", Unit::Megabytes, |one| one.resident),
-        row("store size per record", Unit::Bytes, |one| one.store),
-        row("search index size per record", Unit::Bytes, |one| one.index),
-        row("search p99 over HTTP", Unit::Milliseconds, |one| one.query),
-        row("repeated empty search, median", Unit::Milliseconds, |one| one.browsing),
+        row("time until all are stored", Unit::Seconds, |sync| sync.stored),
+        row("time until all are searchable", Unit::Seconds, |sync| sync.searchable),
+        row("average busy cores during the sync", Unit::Ratio, |sync| sync.cores),
+        row("resident memory after the sync", Unit::Megabytes, |sync| sync.resident),
+        row("store size per record", Unit::Bytes, |sync| sync.store),
+        row("search index size per record", Unit::Bytes, |sync| sync.index),
+        row("search p99 over HTTP", Unit::Milliseconds, |sync| sync.query),
+        row("repeated empty search, median", Unit::Milliseconds, |sync| sync.browsing),
     ]);
 
-    let mut times: Vec<f64> = arrivals.iter().map(|one| one.searchable).collect();
-    Ok((rows, quantile(&mut times, 500) / figure(records)))
+    let mut times: Vec<f64> = syncs.iter().map(|sync| sync.searchable).collect();
+    Ok((rows, quantile(&mut times, MEDIAN) / figure(records)))
 }
 
 /// Starts an empty node, measures it once it has synced everything, and removes it.
 fn sync_new_node(
     settings: &Settings,
     cluster: &mut Cluster,
-    (datasets, patience): (u64, Duration),
+    datasets: u64,
+    timeout: Duration,
 ) -> anyhow::Result<SyncResult> {
     let sample = sample::agencies(2).pop().context("there is no sample agency")?;
     let index = cluster.prepare_one(sample)?;
@@ -121,11 +128,11 @@ fn sync_new_node(
 
     let begun = Instant::now();
     cluster.launch(index)?;
-    cluster.wait_longer_for(index, patience, "everything to be stored", |status| {
+    cluster.wait_longer_for(index, timeout, "everything to be stored", |status| {
         status.records >= datasets && status.behind == 0
     })?;
     let stored = begun.elapsed().as_secs_f64();
-    cluster.wait_longer_for(index, patience, "everything to be searchable", |status| {
+    cluster.wait_longer_for(index, timeout, "everything to be searchable", |status| {
         status.search_behind == 0 && status.datasets >= datasets
     })?;
     let searchable = begun.elapsed().as_secs_f64();
@@ -135,16 +142,18 @@ fn sync_new_node(
     let busy = cpu_time_when_idle(process);
 
     let client = cluster.member(index)?.client.clone();
-    let timed = |words: String| {
+    let time_search = |words: String| {
         let begun = Instant::now();
         client.search(&SearchQuery { words, ..SearchQuery::default() })?;
         anyhow::Ok(begun.elapsed().as_secs_f64() * 1_000.0)
     };
     let queries = search::queries(settings, datasets).into_iter();
-    let mut times = queries.map(|query| timed(query.words)).collect::<Result<Vec<_>, _>>()?;
-    let mut without_words = (0..9).map(|_| timed(String::new())).collect::<Result<Vec<_>, _>>()?;
+    let mut query_times =
+        queries.map(|query| time_search(query.words)).collect::<Result<Vec<_>, _>>()?;
+    let mut empty_query_times =
+        (0..9).map(|_| time_search(String::new())).collect::<Result<Vec<_>, _>>()?;
 
-    let arrival = SyncResult {
+    let sync = SyncResult {
         stored,
         searchable,
         busy,
@@ -152,12 +161,12 @@ fn sync_new_node(
         resident: resident(cluster, index)?.total,
         store: figure(bytes_in(&folder.join("store"))?) / figure(datasets),
         index: figure(bytes_in(&folder.join("search"))?) / figure(datasets),
-        query: quantile(&mut times, 990),
-        browsing: quantile(&mut without_words, 500),
+        query: quantile(&mut query_times, P99),
+        browsing: quantile(&mut empty_query_times, MEDIAN),
     };
 
     cluster.member(index)?.kill()?;
     cluster.members.pop();
     std::fs::remove_dir_all(&folder)?;
-    Ok(arrival)
+    Ok(sync)
 }

@@ -78,7 +78,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     cluster.wait_longer_for(0, INDEXING_TIMEOUT, "everything to be searchable", |status| {
         status.search_behind == 0 && status.datasets >= datasets
     })?;
-    time_pages(NAME, settings, &mut cluster, pages(&largest), datasets)
+    time_pages(NAME, settings, &mut cluster, page_paths(&largest), datasets)
 }
 
 /// Times named paths at the first node.
@@ -105,22 +105,22 @@ pub(super) fn time_pages(
     for _ in 0..settings.repeats {
         for page in &mut pages {
             for _ in 0..changes {
-                change(cluster, published)?;
+                publish_change(cluster, published)?;
                 published += 1;
-                let (took, _) = timed(cluster.member(0)?, &page.path)?;
-                page.changed.push(took);
+                let (milliseconds, _) = time_request(cluster.member(0)?, &page.path)?;
+                page.changed.push(milliseconds);
             }
             for _ in 0..requests {
-                let (took, bytes) = timed(cluster.member(0)?, &page.path)?;
-                page.warm.push(took);
+                let (milliseconds, bytes) = time_request(cluster.member(0)?, &page.path)?;
+                page.warm.push(milliseconds);
                 page.bytes.push(figure(bytes));
             }
         }
     }
-    Ok(pages.into_iter().flat_map(|page| rows(benchmark, page, datasets)).collect())
+    Ok(pages.into_iter().flat_map(|page| page_rows(benchmark, page, datasets)).collect())
 }
 
-fn rows(benchmark: &'static str, page: Page, datasets: u64) -> [Row; 3] {
+fn page_rows(benchmark: &'static str, page: Page, datasets: u64) -> [Row; 3] {
     let Page { name, bytes, warm, changed, .. } = page;
     [
         Row::new(benchmark, format!("{name}, {datasets} datasets"), Unit::Milliseconds, warm)
@@ -146,17 +146,17 @@ pub(super) struct ExampleIds {
 /// Fills the store of a node that is not running yet, and returns its largest agency.
 pub(super) fn fill_store(member: &Member, datasets: u64) -> anyhow::Result<ExampleIds> {
     let dir = member.data.join("store");
-    let mark = member.data.join("high-water");
-    let mut store = SledStore::open(&dir, &mark, federation())?.store;
+    let high_water = member.data.join("high-water");
+    let mut store = SledStore::open(&dir, &high_water, federation())?.store;
 
-    let largest = (datasets / 5).max(1);
-    let others = (AGENCIES - 1).min(datasets - largest).max(1);
-    let mut first = 0;
-    for agency in 0..=others {
+    let largest_agency_datasets = (datasets / 5).max(1);
+    let other_agencies = (AGENCIES - 1).min(datasets - largest_agency_datasets).max(1);
+    let mut first_dataset = 0;
+    for agency in 0..=other_agencies {
         let count = match agency {
-            0 => largest,
+            0 => largest_agency_datasets,
             // The remaining datasets are divided among the remaining agencies.
-            _ => (datasets - first) / (others - agency + 1),
+            _ => (datasets - first_dataset) / (other_agencies - agency + 1),
         };
 
         let publisher = Publisher::numbered(agency);
@@ -164,12 +164,12 @@ pub(super) fn fill_store(member: &Member, datasets: u64) -> anyhow::Result<Examp
             &publisher,
             &format!("Provmyndigheten för mätningar {agency}"),
         )?)
-        .chain((first..first + count).map(statement));
+        .chain((first_dataset..first_dataset + count).map(statement));
         let records = (1..)
             .zip(statements)
             .map(|(seq, statement)| publisher.sign(Position { epoch: 0, seq }, &statement));
         fill(&mut store, &publisher, records)?;
-        first += count;
+        first_dataset += count;
     }
     store.flush()?;
 
@@ -188,22 +188,22 @@ fn write_history(member: &Member, agency: &str) -> anyhow::Result<()> {
     let today = Day::of(Timestamp::from_millis(u64::try_from(now.as_millis())?));
 
     let mut lines = String::new();
-    for (count, days) in (0..HISTORY_DAYS).rev().enumerate() {
-        let count = u64::try_from(count)?;
+    for (day_index, days_ago) in (0..HISTORY_DAYS).rev().enumerate() {
+        let day_index = u64::try_from(day_index)?;
         let point = HistoryPoint {
-            date: today.before(days).to_string(),
-            datasets: 20_000 + count * 3,
-            distributions: 50_000 + count * 7,
-            points: 180.0 + figure(count) / 50.0,
-            high_value: 900 + count,
-            open_licence: 15_000 + count * 4,
-            without_licence: Some(2_000 + count % 30),
-            machine_readable: Some(12_000 + count * 2),
+            date: today.before(days_ago).to_string(),
+            datasets: 20_000 + day_index * 3,
+            distributions: 50_000 + day_index * 7,
+            points: 180.0 + figure(day_index) / 50.0,
+            high_value: 900 + day_index,
+            open_licence: 15_000 + day_index * 4,
+            without_licence: Some(2_000 + day_index % 30),
+            machine_readable: Some(12_000 + day_index * 2),
             agencies: Some(AGENCIES),
-            records: Some(20_100 + count * 3),
-            created: Some(count % 40),
-            changed: Some(count * 7 % 400),
-            withdrawn: Some(count % 9),
+            records: Some(20_100 + day_index * 3),
+            created: Some(day_index % 40),
+            changed: Some(day_index * 7 % 400),
+            withdrawn: Some(day_index % 9),
         };
 
         for agency in [None, Some(agency)] {
@@ -232,7 +232,7 @@ pub(super) fn profile(publisher: &Publisher, name: &str) -> anyhow::Result<State
     Ok(Statement::describe(RecordKind::Profile, &description))
 }
 
-fn pages(example: &ExampleIds) -> Vec<(&'static str, String)> {
+fn page_paths(example: &ExampleIds) -> Vec<(&'static str, String)> {
     let ExampleIds { agency, dataset } = example;
     vec![
         ("start page", "/".to_owned()),
@@ -256,7 +256,7 @@ fn pages(example: &ExampleIds) -> Vec<(&'static str, String)> {
 }
 
 /// Publishes one more dataset, and waits until it is searchable.
-fn change(cluster: &mut Cluster, number: usize) -> anyhow::Result<()> {
+fn publish_change(cluster: &mut Cluster, number: usize) -> anyhow::Result<()> {
     let text = |text: String| vec![Text { text, language: Some("sv".to_owned()) }];
     let dataset = NewDataset {
         title: text(format!("Mätning {number}")),
@@ -274,7 +274,7 @@ fn change(cluster: &mut Cluster, number: usize) -> anyhow::Result<()> {
 
 /// Requests a page without compression, and returns the milliseconds until the response was
 /// complete and the size of its body.
-fn timed(member: &Member, path: &str) -> anyhow::Result<(f64, usize)> {
+fn time_request(member: &Member, path: &str) -> anyhow::Result<(f64, usize)> {
     let host = member.http.trim_start_matches("http://");
     let begun = Instant::now();
     let mut stream = TcpStream::connect(host)?;
@@ -284,11 +284,11 @@ fn timed(member: &Member, path: &str) -> anyhow::Result<(f64, usize)> {
          Connection: close\r\n\r\n"
     );
     stream.write_all(request.as_bytes())?;
-    let mut answer = Vec::new();
-    stream.read_to_end(&mut answer)?;
-    let took = begun.elapsed().as_secs_f64() * 1_000.0;
-    let text = String::from_utf8_lossy(&answer);
+    let mut response = Vec::new();
+    stream.read_to_end(&mut response)?;
+    let milliseconds = begun.elapsed().as_secs_f64() * 1_000.0;
+    let text = String::from_utf8_lossy(&response);
     let (head, body) = text.split_once("\r\n\r\n").context("the response has no header section")?;
     ensure!(head.starts_with("HTTP/1.1 200 "), "the request for {path} returned {head}");
-    Ok((took, body.len()))
+    Ok((milliseconds, body.len()))
 }

@@ -89,13 +89,13 @@ pub(super) fn fill<S: Store>(
 pub(super) fn fill_with<S: Store>(store: &mut S, records: usize) -> Result<(), S::Error> {
     let records = u64::try_from(records).unwrap_or(u64::MAX);
     let per_agency = (records / 4).clamp(1, 1_000);
-    for (agency, first) in
+    for (agency, first_number) in
         (0..records).step_by(usize::try_from(per_agency).unwrap_or(1)).enumerate()
     {
         let publisher = Publisher::numbered(u64::try_from(agency).unwrap_or(u64::MAX));
-        let last = (first + per_agency).min(records);
-        let signed = (first..last).map(|number| {
-            let position = Position { epoch: 0, seq: number - first + 1 };
+        let end_number = (first_number + per_agency).min(records);
+        let signed = (first_number..end_number).map(|number| {
+            let position = Position { epoch: 0, seq: number - first_number + 1 };
             publisher.sign(position, &statement(number))
         });
         fill(store, &publisher, signed)?;

@@ -48,20 +48,24 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     ));
     let begun = Instant::now();
     add_source(&mut cluster, &portal.address)?;
-    let source = harvested(&mut cluster, &client)?;
+    let source = wait_for_harvest(&mut cluster, &client)?;
     let mut searchable_at = |node| {
         cluster.wait_longer_for(node, PATIENCE, "the portal to be searchable", |status| {
             status.datasets >= datasets
         })?;
         anyhow::Ok(begun.elapsed().as_secs_f64())
     };
-    let listed = searchable_at(0)?;
-    let replicated = searchable_at(1)?;
+    let listed_seconds = searchable_at(0)?;
+    let replicated_seconds = searchable_at(1)?;
     let row = |what: &str, unit, value| Row::new(NAME, what, unit, vec![value]);
     let mut rows = vec![
-        row(&format!("time until {datasets} datasets are searchable"), Unit::Seconds, listed)
-            .at_most(120.0),
-        row("time until they are searchable at a second node", Unit::Seconds, replicated),
+        row(
+            &format!("time until {datasets} datasets are searchable"),
+            Unit::Seconds,
+            listed_seconds,
+        )
+        .at_most(120.0),
+        row("time until they are searchable at a second node", Unit::Seconds, replicated_seconds),
     ];
     if cfg!(target_os = "linux") {
         let memory = resident(&cluster, 0)?.total;
@@ -72,16 +76,18 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     progress(&format!("{NAME}: harvesting it again ..."));
     let run = client.run_source(&source.id, false)?.value.run;
     ensure!(run.error.is_none() && run.unchanged >= datasets, "the second harvest failed: {run:?}");
-    let signed = figure(run.created + run.changed + run.withdrawn);
-    rows.push(row("records that a repeated harvest signs", Unit::Count, signed).at_most(0.0));
+    let signed_records = figure(run.created + run.changed + run.withdrawn);
+    rows.push(
+        row("records that a repeated harvest signs", Unit::Count, signed_records).at_most(0.0),
+    );
 
-    let copied = || {
+    let count_copied_files = || {
         let links = client.links(false).map_or_default(|list| list.value.links);
         links.iter().filter(|link| link.state == LinkState::Shared).count()
     };
-    cluster.wait_longer_for(0, PATIENCE, "a listed file", |_| copied() > 0)?;
+    cluster.wait_longer_for(0, PATIENCE, "a listed file", |_| count_copied_files() > 0)?;
     let what = format!("files copied after {} s", begun.elapsed().as_secs());
-    rows.push(row(&what, Unit::Count, figure(copied())));
+    rows.push(row(&what, Unit::Count, figure(count_copied_files())));
     Ok(rows)
 }
 
@@ -97,13 +103,13 @@ fn add_source(cluster: &mut Cluster, address: &str) -> anyhow::Result<()> {
 }
 
 /// Waits until the source has been harvested, and fails unless it succeeded.
-fn harvested(cluster: &mut Cluster, client: &Client) -> anyhow::Result<Source> {
-    let ended = || {
+fn wait_for_harvest(cluster: &mut Cluster, client: &Client) -> anyhow::Result<Source> {
+    let harvested_source = || {
         let mut sources = client.sources().ok()?.value.sources;
         sources.pop().filter(|source| !source.runs.is_empty() && source.running_since.is_none())
     };
-    cluster.wait_longer_for(0, PATIENCE, "the harvest", |_| ended().is_some())?;
-    let source = ended().context("the source is gone")?;
+    cluster.wait_longer_for(0, PATIENCE, "the harvest", |_| harvested_source().is_some())?;
+    let source = harvested_source().context("the source is gone")?;
     ensure!(source.error.is_none(), "the harvest failed: {:?}", source.error);
     Ok(source)
 }
@@ -111,15 +117,14 @@ fn harvested(cluster: &mut Cluster, client: &Client) -> anyhow::Result<Source> {
 /// Checks that the second node knows every publisher, and credits the lister with no dataset.
 fn check_publishers(cluster: &mut Cluster, publishers: usize) -> anyhow::Result<()> {
     let lister = cluster.member(0)?.client.status()?.value.agency;
-    let node = cluster.member(1)?.http.clone();
-    let read = |path: &str| {
-        anyhow::Ok(serde_json::from_slice::<serde_json::Value>(&crate::national::get(&format!(
-            "{node}{path}"
-        ))?)?)
+    let second_node = cluster.member(1)?.http.clone();
+    let get_json = |path: &str| {
+        let body = crate::national::get(&format!("{second_node}{path}"))?;
+        anyhow::Ok(serde_json::from_slice::<serde_json::Value>(&body)?)
     };
-    let found = read("/api/v1/organisations")?["organisations"].as_array().map_or(0, Vec::len);
-    ensure!(found == publishers, "the second node has {found} of {publishers} publishers");
-    let credited = read(&format!("/api/v1/datasets?agency={lister}&limit=1"))?["total"].take();
+    let known = get_json("/api/v1/organisations")?["organisations"].as_array().map_or(0, Vec::len);
+    ensure!(known == publishers, "the second node has {known} of {publishers} publishers");
+    let credited = get_json(&format!("/api/v1/datasets?agency={lister}&limit=1"))?["total"].take();
     ensure!(credited == 0, "the lister is credited with {credited} datasets");
     Ok(())
 }

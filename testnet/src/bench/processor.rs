@@ -13,6 +13,12 @@ pub(super) struct Stopwatch {
 }
 
 impl Stopwatch {
+    /// Returns only the CPU time of [`Self::stop`].
+    pub(super) fn cpu_time(self) -> Duration {
+        let (_, cpu_time) = self.stop();
+        cpu_time
+    }
+
     pub(super) fn start() -> Self {
         Self { begun: Instant::now(), busy: of_this_thread() }
     }
@@ -47,8 +53,10 @@ pub(super) fn children(parent: u32) -> impl Iterator<Item = u32> {
     fs::read_dir("/proc").into_iter().flatten().flatten().filter_map(move |entry| {
         let process: u32 = entry.file_name().to_str()?.parse().ok()?;
         let stat = fs::read_to_string(entry.path().join("stat")).ok()?;
-        (stat.rsplit_once(')')?.1.split_whitespace().nth(1)?.parse() == Ok(parent))
-            .then_some(process)
+        // The program name in parentheses is followed by the state and the parent's id.
+        let (_, after_name) = stat.rsplit_once(')')?;
+        let its_parent: u32 = after_name.split_whitespace().nth(1)?.parse().ok()?;
+        (its_parent == parent).then_some(process)
     })
 }
 

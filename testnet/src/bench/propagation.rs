@@ -25,7 +25,7 @@ use dela_protocol::time::Timestamp;
 use dela_protocol::wire::Announcement;
 
 use super::population::{federation, statement};
-use super::table::{Row, Unit, quantile};
+use super::table::{P99, Row, Unit, quantile};
 use super::written::Dice;
 use super::{Settings, progress, runtime};
 use mesh::{Checks, Mesh};
@@ -69,7 +69,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
         let mut sequence = Sequence::of(TRIES_MAX)?;
         for repeat in 0..settings.repeats {
             progress(&format!("{NAME}: repeat {} of {} ...", repeat + 1, settings.repeats));
-            figures.add(&mut meshes, nodes, &mut sequence).await?;
+            figures.add_repeat(&mut meshes, nodes, &mut sequence).await?;
         }
         anyhow::Ok(figures.rows(nodes))
     })
@@ -92,10 +92,10 @@ fn links(nodes: usize) -> Vec<(usize, usize)> {
     let mut dice = Dice::numbered(50);
     let mut links = Vec::new();
     for node in 1..nodes {
-        let before = u64::try_from(node).unwrap_or(u64::MAX);
+        let earlier_nodes = u64::try_from(node).unwrap_or(u64::MAX);
         let mut chosen = std::collections::BTreeSet::new();
         while chosen.len() < LINKS_PER_NODE.min(node) {
-            chosen.insert(usize::try_from(dice.below(before)).unwrap_or_default());
+            chosen.insert(usize::try_from(dice.below(earlier_nodes)).unwrap_or_default());
         }
         links.extend(chosen.into_iter().map(|other| (node, other)));
     }
@@ -129,7 +129,7 @@ impl Sequence {
     }
 
     /// Returns whether the next announcement is the first of its agency.
-    fn is_before_first(&self) -> bool {
+    fn starts_new_agency(&self) -> bool {
         self.catalogue.live_count.is_multiple_of(HEADS_PER_AGENCY_BURST)
     }
 
@@ -138,12 +138,18 @@ impl Sequence {
         if self.catalogue.live_count == HEADS_PER_AGENCY_BURST {
             *self = Self::of(self.number + 1)?;
         }
-        let at = self.catalogue.cursor.next();
-        let record = Record::sign(&self.signer, &federation(), at, &statement(at.seq), START);
+        let record_position = self.catalogue.cursor.next();
+        let record = Record::sign(
+            &self.signer,
+            &federation(),
+            record_position,
+            &statement(record_position.seq),
+            START,
+        );
         self.catalogue.add(&record);
         let previous = self.catalogue.head.as_ref();
         let commitment = Commitment {
-            position: at.next(),
+            position: record_position.next(),
             floor: 0,
             live_count: self.catalogue.live_count,
             withdrawal_count: 0,
@@ -171,7 +177,7 @@ struct Figures([Vec<f64>; 3]);
 
 impl Figures {
     /// Sends one announcement from every node in each mesh, and records the p99.
-    async fn add(
+    async fn add_repeat(
         &mut self,
         meshes: &mut [Mesh; 3],
         nodes: usize,
@@ -183,7 +189,7 @@ impl Figures {
             // A node verifies an agency's keys when it first sees the agency. New agencies are so
             // frequent here that they would dominate the p99, so their first announcement is not
             // timed.
-            if sequence.is_before_first() {
+            if sequence.starts_new_agency() {
                 let bytes = sequence.next()?;
                 for (mesh, _) in &mut turns {
                     mesh.spread(node, bytes.clone()).await?;
@@ -192,32 +198,39 @@ impl Figures {
 
             let bytes = sequence.next()?;
             for (mesh, times) in &mut turns {
-                let spread = mesh.spread(node, bytes.clone()).await?;
-                times.extend(spread.iter().map(|time| time.as_secs_f64() * 1_000.0));
+                let latencies = mesh.spread(node, bytes.clone()).await?;
+                times.extend(latencies.iter().map(|time| time.as_secs_f64() * 1_000.0));
             }
             // The meshes take turns to go first.
             turns.rotate_left(1);
         }
 
         for (figures, times) in self.0.iter_mut().zip(&mut times) {
-            figures.push(quantile(times, 990));
+            figures.push(quantile(times, P99));
         }
         Ok(())
     }
 
     fn rows(self, nodes: usize) -> Vec<Row> {
-        let [checked, bare, bare_checked] = self.0;
+        let [dela, plain, plain_verifying] = self.0;
         let row = |what: &str, unit, values| {
             Row::new(NAME, format!("{what}, {nodes} nodes"), unit, values)
         };
-        let by_bare = |what: &str, times: &[f64]| {
-            row(what, Unit::Ratio, times.iter().zip(&bare).map(|(it, bare)| it / bare).collect())
+        let ratio_to_plain = |what: &str, times: &[f64]| {
+            row(
+                what,
+                Unit::Ratio,
+                times.iter().zip(&plain).map(|(time, plain)| time / plain).collect(),
+            )
         };
         vec![
-            by_bare("p99 / plain gossipsub's p99", &checked).at_most(1.5),
-            by_bare("p99 of gossipsub with `verify_strict` / plain gossipsub's p99", &bare_checked),
-            row("p99", Unit::Milliseconds, checked),
-            row("plain gossipsub's p99", Unit::Milliseconds, bare),
+            ratio_to_plain("p99 / plain gossipsub's p99", &dela).at_most(1.5),
+            ratio_to_plain(
+                "p99 of gossipsub with `verify_strict` / plain gossipsub's p99",
+                &plain_verifying,
+            ),
+            row("p99", Unit::Milliseconds, dela),
+            row("plain gossipsub's p99", Unit::Milliseconds, plain),
         ]
     }
 }

@@ -32,20 +32,25 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 
 /// Runs the benchmark.
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
-    let messages =
+    let message_bytes =
         status_request().encode().len() + Response::Same.encode().len() + 2 * FRAME_BYTES;
     let rounds = if settings.quick { 5 } else { ROUNDS };
-    let counted = runtime()?.block_on(async {
-        let mut counted = Vec::new();
+    let connection_bytes = runtime()?.block_on(async {
+        let mut connection_bytes = Vec::new();
         for _ in 0..settings.repeats {
-            counted.push(timeout(TIMEOUT, Box::pin(counted_by_proxy(rounds))).await??);
+            connection_bytes.push(timeout(TIMEOUT, Box::pin(mean_bytes_per_round(rounds))).await??);
         }
-        anyhow::Ok(counted)
+        anyhow::Ok(connection_bytes)
     })?;
     Ok(vec![
-        Row::new(NAME, "no changes, request and response", Unit::Bytes, vec![figure(messages)])
-            .at_most(600.0),
-        Row::new(NAME, "no changes, all bytes on the connection", Unit::Bytes, counted)
+        Row::new(
+            NAME,
+            "no changes, request and response",
+            Unit::Bytes,
+            vec![figure(message_bytes)],
+        )
+        .at_most(600.0),
+        Row::new(NAME, "no changes, all bytes on the connection", Unit::Bytes, connection_bytes)
             .at_most(600.0)
             .note("includes encryption, multiplexing and protocol names, but not TCP headers"),
     ])
@@ -65,7 +70,7 @@ pub(super) fn config(number: u8) -> NetworkConfig {
 }
 
 /// Returns the mean number of bytes of one round between two network layers.
-async fn counted_by_proxy(rounds: u64) -> anyhow::Result<f64> {
+async fn mean_bytes_per_round(rounds: u64) -> anyhow::Result<f64> {
     let mut far = Network::start(config(2))?;
     let address = loop {
         if let NetworkEvent::Listening { address } = far.next().await {
@@ -73,10 +78,10 @@ async fn counted_by_proxy(rounds: u64) -> anyhow::Result<f64> {
         }
     };
     let port = port_of(&address).context("the address has no port")?;
-    let count = Arc::new(AtomicUsize::new(0));
+    let byte_count = Arc::new(AtomicUsize::new(0));
     let proxy = TcpListener::bind("127.0.0.1:0").await?;
-    let place = format!("/ip4/127.0.0.1/tcp/{}", proxy.local_addr()?.port());
-    let forwarding = tokio::spawn(forward(proxy, port, Arc::clone(&count)));
+    let proxy_address = format!("/ip4/127.0.0.1/tcp/{}", proxy.local_addr()?.port());
+    let forwarding = tokio::spawn(forward(proxy, port, Arc::clone(&byte_count)));
     let answering = tokio::spawn(async move {
         loop {
             if let NetworkEvent::Requested { token, .. } = far.next().await {
@@ -86,7 +91,7 @@ async fn counted_by_proxy(rounds: u64) -> anyhow::Result<f64> {
     });
 
     let mut near = Network::start(config(1))?;
-    near.dial(&place)?;
+    near.dial(&proxy_address)?;
     let peer = loop {
         match near.next().await {
             NetworkEvent::Connected { node, .. } => break node,
@@ -100,11 +105,11 @@ async fn counted_by_proxy(rounds: u64) -> anyhow::Result<f64> {
     for id in 0..5 {
         run_round(&mut near, peer, id).await?;
     }
-    let before = count.load(Ordering::Relaxed);
+    let bytes_before = byte_count.load(Ordering::Relaxed);
     for id in 0..rounds {
         run_round(&mut near, peer, 100 + id).await?;
     }
-    let bytes = count.load(Ordering::Relaxed) - before;
+    let bytes = byte_count.load(Ordering::Relaxed) - bytes_before;
     forwarding.abort();
     answering.abort();
     Ok(figure(bytes) / figure(rounds))
@@ -133,12 +138,14 @@ async fn forward(proxy: TcpListener, port: u16, count: Arc<AtomicUsize>) -> std:
     far.set_nodelay(true)?;
     let (near_in, near_out) = near.into_split();
     let (far_in, far_out) = far.into_split();
-    let (there, back) =
-        tokio::join!(pass(near_in, far_out, Arc::clone(&count)), pass(far_in, near_out, count));
-    there.and(back)
+    let (outbound, inbound) = tokio::join!(
+        copy_and_count(near_in, far_out, Arc::clone(&count)),
+        copy_and_count(far_in, near_out, count)
+    );
+    outbound.and(inbound)
 }
 
-async fn pass(
+async fn copy_and_count(
     mut from: impl AsyncRead + Unpin,
     mut to: impl AsyncWrite + Unpin,
     count: Arc<AtomicUsize>,

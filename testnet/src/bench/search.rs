@@ -14,7 +14,7 @@ use dela_protocol::dcat::Resource;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::time::Timestamp;
 
-use super::table::{Row, Unit, quantile};
+use super::table::{P99, Row, Unit, quantile};
 use super::written::{self, Dice};
 use super::{Settings, progress};
 
@@ -32,14 +32,14 @@ const TRIES: usize = 3;
 
 /// Runs the benchmark.
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
-    let mut rows = of(settings, settings.records)?;
+    let mut rows = measure_index(settings, settings.records)?;
     if settings.large {
-        rows.extend(of(settings, settings.records * 10)?);
+        rows.extend(measure_index(settings, settings.records * 10)?);
     }
     Ok(rows)
 }
 
-fn of(settings: &Settings, records: usize) -> anyhow::Result<Vec<Row>> {
+fn measure_index(settings: &Settings, records: usize) -> anyhow::Result<Vec<Row>> {
     progress(&format!("{NAME}: indexing {records} datasets ..."));
     let folder = tempfile::tempdir()?;
     let search = Search::open(folder.path())?;
@@ -58,17 +58,17 @@ fn of(settings: &Settings, records: usize) -> anyhow::Result<Vec<Row>> {
         for query in &mut queries {
             query.matching = matching;
         }
-        let how = format!("match={mode}, {records} records");
-        rows.extend(compare(settings, (&search, &bare), &queries, " ", &how)?);
+        let scenario = format!("match={mode}, {records} records");
+        rows.extend(compare(settings, (&search, &bare), &queries, " ", &scenario)?);
     }
 
-    let how = format!("questions of ten words, {records} records");
+    let scenario = format!("questions of ten words, {records} records");
     rows.extend(compare(
         settings,
         (&search, &bare),
         &questions(settings, records_end),
         " OR ",
-        &how,
+        &scenario,
     )?);
     Ok(rows)
 }
@@ -77,39 +77,41 @@ fn of(settings: &Settings, records: usize) -> anyhow::Result<Vec<Row>> {
 /// for tantivy.
 fn compare(
     settings: &Settings,
-    (search, bare): (&Search, &Bare),
+    (search, tantivy): (&Search, &Bare),
     queries: &[Query],
     operator: &str,
-    how: &str,
+    scenario: &str,
 ) -> anyhow::Result<Vec<Row>> {
     let mut ratios = Vec::new();
-    let mut ours = Vec::new();
-    let mut theirs = Vec::new();
+    let mut dela_p99s = Vec::new();
+    let mut tantivy_p99s = Vec::new();
 
     // The first pass only warms the caches.
     for repeat in 0..=settings.repeats {
-        let mut our_times = Vec::new();
-        let mut their_times = Vec::new();
+        let mut dela_times = Vec::new();
+        let mut tantivy_times = Vec::new();
         for query in queries {
             let joined = query.words.replace(' ', operator);
             for _ in 0..TRIES {
-                our_times.push(timed(|| search.query(query).map(drop))?);
-                their_times.push(timed(|| bare.query(&joined, LIMIT).map(drop))?);
+                dela_times.push(timed(|| search.query(query).map(drop))?);
+                tantivy_times.push(timed(|| tantivy.query(&joined, LIMIT).map(drop))?);
             }
         }
         if repeat > 0 {
-            let pair = (quantile(&mut our_times, 990), quantile(&mut their_times, 990));
-            ratios.push(pair.0 / pair.1);
-            ours.push(pair.0);
-            theirs.push(pair.1);
+            let dela_p99 = quantile(&mut dela_times, P99);
+            let tantivy_p99 = quantile(&mut tantivy_times, P99);
+            ratios.push(dela_p99 / tantivy_p99);
+            dela_p99s.push(dela_p99);
+            tantivy_p99s.push(tantivy_p99);
         }
     }
 
-    let row = |what: &str, unit, values| Row::new(NAME, format!("{what}, {how}"), unit, values);
+    let row =
+        |what: &str, unit, values| Row::new(NAME, format!("{what}, {scenario}"), unit, values);
     Ok(vec![
         row("p99 / tantivy's p99", Unit::Ratio, ratios).at_most(1.5),
-        row("p99", Unit::Milliseconds, ours),
-        row("tantivy's p99", Unit::Milliseconds, theirs),
+        row("p99", Unit::Milliseconds, dela_p99s),
+        row("tantivy's p99", Unit::Milliseconds, tantivy_p99s),
     ])
 }
 

@@ -8,6 +8,12 @@ use std::fmt::Write as _;
 
 use serde::Serialize;
 
+/// Arguments of [`quantile`], in thousandths.
+pub(super) const MEDIAN: usize = 500;
+pub(super) const P95: usize = 950;
+pub(super) const P99: usize = 990;
+pub(super) const MAXIMUM: usize = 1_000;
+
 /// The unit of a figure.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
@@ -63,15 +69,15 @@ impl Row {
         mut values: Vec<f64>,
     ) -> Self {
         values.sort_by(f64::total_cmp);
-        let at = |index: usize| values.get(index).copied().unwrap_or(f64::NAN);
+        let value_at = |index: usize| values.get(index).copied().unwrap_or(f64::NAN);
         Self {
             measurement,
             what: what.into(),
             unit,
             samples: values.len(),
-            min: at(0),
-            median: at(values.len() / 2),
-            max: at(values.len().saturating_sub(1)),
+            min: value_at(0),
+            median: value_at(values.len() / 2),
+            max: value_at(values.len().saturating_sub(1)),
             target: None,
             met: None,
             note: String::new(),

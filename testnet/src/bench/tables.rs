@@ -112,24 +112,26 @@ pub(super) fn check_duckdb(settings: &Settings) -> anyhow::Result<()> {
 /// Runs the benchmark at both sizes.
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let sizes = [settings.table_rows, settings.table_rows * SCALE];
-    let mut times = [Vec::new(), Vec::new()];
-    let mut parquet = Vec::new();
+    let mut times_by_size = [Vec::new(), Vec::new()];
+    let mut parquet_rows = Vec::new();
     for repeat in 1..=settings.repeats {
-        for (size, times) in sizes.into_iter().zip(&mut times) {
+        for (size, times) in sizes.into_iter().zip(&mut times_by_size) {
             progress(&format!("{NAME}: {size} rows, repeat {repeat} ..."));
             let mut run = Run::start(settings, size)?;
             let reading = run.read(ledger::write)?;
-            let [page, sum] = [run.query(sorted_page)?, run.query(grouped_sum)?];
+            let page = run.query(sorted_page)?;
+            let sum = run.query(grouped_sum)?;
             times.push([page, sum, reading]);
             if repeat == settings.repeats {
-                parquet.extend(run.compare_parquet(page, sum)?);
+                parquet_rows.extend(run.compare_parquet(page, sum)?);
             }
         }
     }
 
     let mut rows = Vec::new();
+    // Each repeat has its times in the order of `TASKS`.
     for (index, (task, target)) in TASKS.into_iter().enumerate() {
-        let [small, large] = times.each_ref().map(|repeats| {
+        let [small, large] = times_by_size.each_ref().map(|repeats| {
             repeats.iter().filter_map(|tasks| tasks.get(index).copied()).collect::<Vec<Times>>()
         });
         for (size, repeats) in sizes.into_iter().zip([&small, &large]) {
@@ -138,9 +140,10 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
                 Row::new(NAME, format!("{task}, {size} rows: {what}"), unit, values)
             };
             rows.extend([
-                row("CPU time / DuckDB's", Unit::Ratio, |it| it.dela / it.duckdb).at_most(target),
-                row("CPU time", Unit::Milliseconds, |it| it.dela),
-                row("DuckDB's CPU time", Unit::Milliseconds, |it| it.duckdb),
+                row("CPU time / DuckDB's", Unit::Ratio, |times| times.dela / times.duckdb)
+                    .at_most(target),
+                row("CPU time", Unit::Milliseconds, |times| times.dela),
+                row("DuckDB's CPU time", Unit::Milliseconds, |times| times.duckdb),
             ]);
         }
 
@@ -148,7 +151,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
         let what = format!("{task}: cost of ten times the rows");
         rows.push(Row::new(NAME, what, Unit::Ratio, growth.collect()).at_most(SCALED_COST_MAX));
     }
-    rows.extend(parquet);
+    rows.extend(parquet_rows);
     Ok(rows)
 }
 
@@ -189,20 +192,20 @@ impl Run {
     fn read_saved(&mut self, write: Generator, saving: Saving) -> anyhow::Result<(Times, f64)> {
         let written = self.node.scratch("ledger.csv");
         let mut peak_mb = 0.0;
-        let mut duckdb = 0.0;
-        let cost = self.node.cost(|seed| {
+        let mut duckdb_ms = 0.0;
+        let cost = self.node.mean_cpu_time(|seed| {
             write(&written, self.rows, seed)?;
             let path = saving.convert(&written)?;
             self.csv_bytes = fs::metadata(&path)?.len();
 
             let bytes_before = self.node.file_bytes()?;
             (self.dataset, peak_mb) =
-                self.node.with_workers(|| self.node.share(&path, self.rows))?;
+                self.node.with_peak_memory(|| self.node.share(&path, self.rows))?;
             self.stored_bytes =
                 self.node.file_bytes()?.saturating_sub(bytes_before + self.csv_bytes);
 
             // Amounts would otherwise be floating-point numbers, whose sums are not exact.
-            duckdb += self.duckdb.execute(&format!(
+            duckdb_ms += self.duckdb.execute(&format!(
                 "CREATE OR REPLACE TABLE ledger AS \
                  FROM read_csv({}, encoding = '{}', types = {{'belopp': 'DECIMAL(18, 2)'}})",
                 literal(&path),
@@ -210,41 +213,46 @@ impl Run {
             ))?;
             Ok(fs::remove_file(&path)?)
         })?;
-        Ok((Times { dela: cost.milliseconds, duckdb: duckdb / figure(cost.calls) }, peak_mb))
+        Ok((Times { dela: cost.milliseconds, duckdb: duckdb_ms / figure(cost.calls) }, peak_mb))
     }
 
     /// Runs queries of one kind on both sides.
-    fn query(&mut self, kind: fn(&str, u64) -> Query) -> anyhow::Result<Times> {
+    fn query(&mut self, make_query: fn(&str, u64) -> Query) -> anyhow::Result<Times> {
         let mut run = |number| {
-            let query = kind("ledger", number);
-            compare(&self.client, &self.dataset, &mut self.duckdb, &query)
+            let query = make_query("ledger", number);
+            compare_with_duckdb(&self.client, &self.dataset, &mut self.duckdb, &query)
         };
         // The first query opens the table, and is not timed.
         run(0)?;
-        let mut duckdb = 0.0;
-        let cost = self.node.cost(|number| {
-            duckdb += run(number + 1)?;
+        let mut duckdb_ms = 0.0;
+        let cost = self.node.mean_cpu_time(|number| {
+            duckdb_ms += run(number + 1)?;
             Ok(())
         })?;
-        Ok(Times { dela: cost.milliseconds, duckdb: duckdb / figure(cost.calls) })
+        Ok(Times { dela: cost.milliseconds, duckdb: duckdb_ms / figure(cost.calls) })
     }
 
     /// Compares the stored table with the Parquet download, which DuckDB queries in place.
     fn compare_parquet(&mut self, page: Times, sum: Times) -> anyhow::Result<Vec<Row>> {
         let path = self.node.scratch("ledger.parquet");
         let mut download = self.client.download(&self.dataset, "_format=parquet")?;
-        let bytes = figure(io::copy(&mut download, &mut File::create(&path)?)?);
+        let parquet_bytes = figure(io::copy(&mut download, &mut File::create(&path)?)?);
 
         let source = format!("read_parquet({})", literal(&path));
-        let mut time = |kind: fn(&str, u64) -> Query| -> anyhow::Result<f64> {
+        let mut time_on_parquet = |make_query: fn(&str, u64) -> Query| -> anyhow::Result<f64> {
             let mut run = |number| {
-                compare(&self.client, &self.dataset, &mut self.duckdb, &kind(&source, number))
+                compare_with_duckdb(
+                    &self.client,
+                    &self.dataset,
+                    &mut self.duckdb,
+                    &make_query(&source, number),
+                )
             };
             run(0)?;
             let total = (1..=PARQUET_QUERIES).map(run).sum::<anyhow::Result<f64>>()?;
             Ok(total / figure(PARQUET_QUERIES))
         };
-        let timed = [(page, time(sorted_page)?), (sum, time(grouped_sum)?)];
+        let timed = [(page, time_on_parquet(sorted_page)?), (sum, time_on_parquet(grouped_sum)?)];
 
         let mut rows = Vec::new();
         for ((task, _), (times, on_parquet)) in TASKS.into_iter().zip(timed) {
@@ -255,10 +263,10 @@ impl Run {
 
         let stored = figure(self.stored_bytes);
         let what = format!("stored table, {} rows: size / Parquet's", self.rows);
-        rows.push(Row::new(NAME, what, Unit::Ratio, vec![stored / bytes]).note(format!(
+        rows.push(Row::new(NAME, what, Unit::Ratio, vec![stored / parquet_bytes]).note(format!(
             "the stored table has {:.1} MB, the Parquet download {:.1} MB and the CSV file {:.1} MB",
             stored / 1e6,
-            bytes / 1e6,
+            parquet_bytes / 1e6,
             figure(self.csv_bytes) / 1e6
         )));
         Ok(rows)
@@ -266,7 +274,7 @@ impl Run {
 }
 
 /// Runs a query on both sides, checks that the results are equal, and returns DuckDB's CPU time.
-fn compare(
+fn compare_with_duckdb(
     client: &Client,
     dataset: &str,
     duckdb: &mut DuckDb,
@@ -278,14 +286,16 @@ fn compare(
         ours == theirs,
         "the node and DuckDB disagree about {}: {}",
         query.parameters,
-        difference(&ours, &theirs)
+        describe_difference(&ours, &theirs)
     );
     Ok(milliseconds)
 }
 
-fn difference(ours: &Page, theirs: &Page) -> String {
-    match ours.rows.iter().zip(&theirs.rows).find(|(one, other)| one != other) {
-        Some((one, other)) => format!("the first has the row {one:?}, and the second {other:?}"),
+fn describe_difference(ours: &Page, theirs: &Page) -> String {
+    match ours.rows.iter().zip(&theirs.rows).find(|(our_row, their_row)| our_row != their_row) {
+        Some((our_row, their_row)) => {
+            format!("the first has the row {our_row:?}, and the second {their_row:?}")
+        }
         None => format!(
             "the first returns {} of {} rows, and the second {} of {}",
             ours.rows.len(),

@@ -11,7 +11,7 @@ use dela_protocol::api::NewDataset;
 use dela_protocol::dcat::Text;
 
 use super::Settings;
-use super::table::{Row, Unit, quantile};
+use super::table::{MAXIMUM, MEDIAN, Row, Unit, quantile};
 use crate::cluster::Cluster;
 use crate::sample;
 
@@ -31,14 +31,16 @@ const TIMEOUT: Duration = Duration::from_secs(60);
 /// Runs the benchmark.
 pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let cluster = Cluster::start(&settings.program, sample::agencies(2), None)?;
-    let [one, other] = &cluster.members[..] else { bail!("the cluster must have two nodes") };
+    let [publisher, searcher] = &cluster.members[..] else {
+        bail!("the cluster must have two nodes")
+    };
     let count = if settings.quick { 2 } else { DATASETS };
 
     let mut medians = Vec::new();
     let mut slowest = Vec::new();
-    let mut durable = Vec::new();
+    let mut acknowledged_medians = Vec::new();
     for repeat in 0..settings.repeats {
-        let mut times = Vec::new();
+        let mut visible = Vec::new();
         let mut acknowledged = Vec::new();
         for number in 0..count {
             // Space the publications out, as real ones are, so that the other node has nothing else
@@ -46,13 +48,14 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
             if !settings.quick {
                 sleep(COMMIT_INTERVAL);
             }
-            let took = run_once(&one.client, &other.client, repeat * count + number)?;
-            acknowledged.push(took.acknowledged);
-            times.push(took.visible);
+            let latencies =
+                time_publication(&publisher.client, &searcher.client, repeat * count + number)?;
+            acknowledged.push(latencies.acknowledged);
+            visible.push(latencies.visible);
         }
-        durable.push(quantile(&mut acknowledged, 500));
-        medians.push(quantile(&mut times, 500));
-        slowest.push(quantile(&mut times, 1_000));
+        acknowledged_medians.push(quantile(&mut acknowledged, MEDIAN));
+        medians.push(quantile(&mut visible, MEDIAN));
+        slowest.push(quantile(&mut visible, MAXIMUM));
     }
 
     Ok(vec![
@@ -73,7 +76,7 @@ pub(super) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
             NAME,
             "from publish to durable acknowledgement, median",
             Unit::Milliseconds,
-            durable,
+            acknowledged_medians,
         ),
     ])
 }
@@ -86,7 +89,11 @@ struct Latencies {
     visible: f64,
 }
 
-fn run_once(publisher: &Client, searcher: &Client, number: usize) -> anyhow::Result<Latencies> {
+fn time_publication(
+    publisher: &Client,
+    searcher: &Client,
+    number: usize,
+) -> anyhow::Result<Latencies> {
     let word = format!("mätning{number}ord");
     let text = |text: String| vec![Text { text, language: Some("sv".to_owned()) }];
     let dataset = NewDataset {

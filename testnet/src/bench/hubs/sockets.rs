@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
 
-use crate::bench::table::quantile;
+use crate::bench::table::{MEDIAN, quantile};
 
 /// How often the sockets are read. A connection between nodes lasts at least twice as long.
 const SAMPLE_EVERY: Duration = Duration::from_secs(10);
@@ -38,19 +38,19 @@ pub(super) struct Sockets {
 
 fn parse(line: &str) -> Option<(Key, f64)> {
     let process = line.split_once("pid=")?.1.split(',').next()?.parse().ok()?;
-    let sum = |names: [&str; 2]| -> f64 {
+    let sum_of_fields = |names: [&str; 2]| -> f64 {
         let fields = line.split_whitespace().filter_map(|word| word.split_once(':'));
         fields
             .filter(|(name, _)| names.contains(name))
-            .filter_map(|it| it.1.parse::<f64>().ok())
+            .filter_map(|(_, value)| value.parse::<f64>().ok())
             .sum()
     };
-    let bytes = sum(["bytes_sent", "bytes_received"]);
-    let packets = sum(["segs_out", "segs_in"]) + bytes / PAYLOAD_BYTES + CLOSING_PACKETS;
-    Some((
-        (process, line.split_whitespace().skip(3).take(2).collect()),
-        bytes + packets * HEADER_BYTES,
-    ))
+    let bytes = sum_of_fields(["bytes_sent", "bytes_received"]);
+    let packets = sum_of_fields(["segs_out", "segs_in"]) + bytes / PAYLOAD_BYTES + CLOSING_PACKETS;
+
+    // The local and the remote address follow the state and the two queue lengths.
+    let addresses: String = line.split_whitespace().skip(3).take(2).collect();
+    Some(((process, addresses), bytes + packets * HEADER_BYTES))
 }
 
 fn read() -> anyhow::Result<BTreeMap<Key, f64>> {
@@ -69,13 +69,14 @@ impl Sockets {
 
     pub(super) fn watch(&mut self, window: Duration) -> anyhow::Result<()> {
         let begun = Instant::now();
-        while let Some(left) = window.checked_sub(begun.elapsed()) {
-            sleep(left.min(SAMPLE_EVERY));
+        while let Some(remaining) = window.checked_sub(begun.elapsed()) {
+            sleep(remaining.min(SAMPLE_EVERY));
             for (key, bytes) in read()? {
                 if !self.before.contains_key(&key) {
-                    let visit = self.opened.entry(key.clone()).or_insert((Instant::now(), bytes));
-                    if visit.0.elapsed() < VISIT + SAMPLE_EVERY {
-                        visit.1 = bytes;
+                    let (first_seen, visit_bytes) =
+                        self.opened.entry(key.clone()).or_insert((Instant::now(), bytes));
+                    if first_seen.elapsed() < VISIT + SAMPLE_EVERY {
+                        *visit_bytes = bytes;
                     }
                 }
                 self.latest.insert(key, bytes);
@@ -95,7 +96,7 @@ impl Sockets {
         let own = self.opened.iter().filter(|(key, _)| processes.contains(&key.0));
         let mut costs: Vec<f64> = own.map(|(_, (_, bytes))| *bytes).collect();
         ensure!(!costs.is_empty(), "no leaf changed its hub: --idle-seconds must cover 15 minutes");
-        Ok(quantile(&mut costs, 500))
+        Ok(quantile(&mut costs, MEDIAN))
     }
 }
 

@@ -76,22 +76,27 @@ fn write_publisher(xml: &mut String, publisher: usize, owners: &[usize]) -> std:
 }
 
 /// Serves a link's target, and returns its URL. A third of the links fail.
-fn link(servers: &[WebServer], publisher: usize, number: usize, part: usize) -> String {
-    let mut page = match (number + part) % 9 {
+fn serve_link(
+    servers: &[WebServer],
+    publisher: usize,
+    number: usize,
+    distribution: usize,
+) -> String {
+    let mut page = match (number + distribution) % 9 {
         0 => Page::failure(404),
         1 => Page::failure(503),
         2 => Page::failure(403),
         3 => Page::new("text/html", "<!DOCTYPE html><html><body>Statistikdatabasen</body></html>"),
         _ => Page::new(
             "text/csv",
-            format!("plats,antal\nProvplats {number},{part}\nAnnan plats,7\n"),
+            format!("plats,antal\nProvplats {number},{distribution}\nAnnan plats,7\n"),
         ),
     };
     let host = publisher % HOSTS;
     if host == HOSTS - 1 {
         page.delay = SLOW;
     }
-    servers[host].serve(&format!("/data/{number}-{part}.csv"), page)
+    servers[host].serve(&format!("/data/{number}-{distribution}.csv"), page)
 }
 
 fn write_dataset(
@@ -129,9 +134,9 @@ fn write_dataset(
     )?;
 
     // One dataset in fourteen has no distribution, and the others have one or two.
-    let parts = if number % 14 == 9 { 0 } else { 1 + usize::from(number % 5 < 3) };
-    for part in 0..parts {
-        let url = link(servers, publisher, number, part);
+    let distributions = if number % 14 == 9 { 0 } else { 1 + usize::from(number % 5 < 3) };
+    for distribution in 0..distributions {
+        let url = serve_link(servers, publisher, number, distribution);
         let licence = if number % 11 == 10 {
             format!("{site}/villkor")
         } else {
@@ -139,7 +144,7 @@ fn write_dataset(
         };
         writeln!(
             xml,
-            r#"<dcat:distribution><dcat:Distribution rdf:about="{site}/distribution/{number}-{part}">
+            r#"<dcat:distribution><dcat:Distribution rdf:about="{site}/distribution/{number}-{distribution}">
 <dcat:accessURL rdf:resource="{url}"/><dcat:downloadURL rdf:resource="{url}"/>
 <dcterms:format>text/csv</dcterms:format><dcterms:license rdf:resource="{licence}"/>
 </dcat:Distribution></dcat:distribution>"#

@@ -26,16 +26,16 @@ pub(super) async fn start(
     checks: Checks,
 ) -> anyhow::Result<Mesh> {
     let mut swarms = Vec::new();
-    let mut places = Vec::new();
+    let mut addresses = Vec::new();
     for _ in 0..nodes {
         let mut swarm = swarm(checks)?;
         swarm.listen_on("/ip4/127.0.0.1/tcp/0".parse()?)?;
-        places.push(listening(&mut swarm).await);
+        addresses.push(wait_for_listen_address(&mut swarm).await);
         swarms.push(swarm);
     }
-    for (node, other) in links {
-        if let (Some(swarm), Some(place)) = (swarms.get_mut(*node), places.get(*other)) {
-            swarm.dial(place.clone())?;
+    for (dialler, listener) in links {
+        if let (Some(swarm), Some(address)) = (swarms.get_mut(*dialler), addresses.get(*listener)) {
+            swarm.dial(address.clone())?;
         }
     }
     let (arrivals_sender, received) = mpsc::unbounded_channel();
@@ -48,7 +48,7 @@ pub(super) async fn start(
     Ok(mesh)
 }
 
-async fn listening(swarm: &mut Swarm<gossipsub::Behaviour>) -> Multiaddr {
+async fn wait_for_listen_address(swarm: &mut Swarm<gossipsub::Behaviour>) -> Multiaddr {
     loop {
         if let SwarmEvent::NewListenAddr { address, .. } = swarm.select_next_some().await {
             return address;

@@ -42,18 +42,21 @@ impl Mesh {
         let announcer = self.announcers.get(node).context("the mesh has no such node")?;
         let begun = Instant::now();
         announcer.send(bytes).await.context("the node is not running")?;
-        let mut times = Vec::new();
-        while times.len() < others {
+        let mut latencies = Vec::new();
+        while latencies.len() < others {
             let received = timeout(TIMEOUT, self.received.recv()).await;
             let received = received.with_context(|| {
-                format!("only {} of {others} nodes received a {length}-byte message", times.len())
+                format!(
+                    "only {} of {others} nodes received a {length}-byte message",
+                    latencies.len()
+                )
             })?;
-            let (at, _) = received.context("the nodes have stopped")?;
-            times.push(at.saturating_duration_since(begun));
+            let (arrived_at, _) = received.context("the nodes have stopped")?;
+            latencies.push(arrived_at.saturating_duration_since(begun));
         }
         // Duplicates are still in transit, and must not slow down the next mesh.
         tokio::time::sleep(2 * begun.elapsed()).await;
-        Ok(times)
+        Ok(latencies)
     }
 
     /// Announces from the first node, and returns whether all others received it. Each is given a
@@ -63,14 +66,14 @@ impl Mesh {
         let length = bytes.len();
         let announcer = self.announcers.first().context("the mesh has no such node")?;
         announcer.send(bytes).await.context("the node is not running")?;
-        let mut count = 0;
-        while count < others
-            && let Ok(Some((_, received))) =
+        let mut reached = 0;
+        while reached < others
+            && let Ok(Some((_, received_length))) =
                 timeout(Duration::from_secs(1), self.received.recv()).await
         {
-            count += usize::from(received == length);
+            reached += usize::from(received_length == length);
         }
-        Ok(count >= others)
+        Ok(reached >= others)
     }
 }
 

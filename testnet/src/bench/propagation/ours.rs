@@ -19,7 +19,7 @@ type ArrivalSender = mpsc::UnboundedSender<(Instant, usize)>;
 /// Starts the networks and links them.
 pub(super) async fn start(nodes: usize, links: &[(usize, usize)]) -> anyhow::Result<Mesh> {
     let mut networks = Vec::new();
-    let mut places = Vec::new();
+    let mut addresses = Vec::new();
     for number in 0..nodes {
         let mut secret = [u8::try_from(number)?; 32];
         secret[0] = 2;
@@ -28,13 +28,13 @@ pub(super) async fn start(nodes: usize, links: &[(usize, usize)]) -> anyhow::Res
             discover: false,
             ..NetworkConfig::new(secret, federation())
         })?;
-        places.push(listening(&mut network).await);
+        addresses.push(wait_for_listen_address(&mut network).await);
         networks.push(network);
     }
 
-    for (node, other) in links {
-        let place = places.get(*other).context("the mesh has no such node")?;
-        networks.get_mut(*node).context("the mesh has no such node")?.dial(place)?;
+    for (dialler, listener) in links {
+        let address = addresses.get(*listener).context("the mesh has no such node")?;
+        networks.get_mut(*dialler).context("the mesh has no such node")?.dial(address)?;
     }
 
     let (arrivals_sender, received) = mpsc::unbounded_channel();
@@ -55,7 +55,7 @@ pub(super) async fn start(nodes: usize, links: &[(usize, usize)]) -> anyhow::Res
     Ok(mesh)
 }
 
-async fn listening(network: &mut Network) -> String {
+async fn wait_for_listen_address(network: &mut Network) -> String {
     loop {
         if let NetworkEvent::Listening { address } = network.next().await {
             return address;

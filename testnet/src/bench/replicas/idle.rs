@@ -81,13 +81,13 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     if !settings.quick {
         rows = measure_with(settings, &mut cluster, &mut published, settings.files / 10)?.rows();
     }
-    let most = measure_with(settings, &mut cluster, &mut published, settings.files)?;
+    let all_files = measure_with(settings, &mut cluster, &mut published, settings.files)?;
     drop(cluster);
-    rows.extend(most.rows());
+    rows.extend(all_files.rows());
     rows.extend(projection::rows(&UnitCosts {
-        quiet: most.quiet.holder.rate,
-        connection: most.off.holder.rate * (1.0 / figure(NODES - 1)),
-        audit: most.audit(),
+        quiet: all_files.quiet.holder.rate,
+        connection: all_files.off.holder.rate * (1.0 / figure(NODES - 1)),
+        audit: all_files.audit(),
         probe: probe::measure(settings)?,
     })?);
     Ok(rows)
@@ -103,33 +103,33 @@ fn measure_with(
     let datasets = files.div_ceil(FILES_PER_DATASET);
     let files = datasets * FILES_PER_DATASET;
     progress(&format!("{NAME}: preparing {files} files and their replicas ..."));
-    stop(cluster)?;
+    stop_all(cluster)?;
     let numbers = published.len() / FILES_PER_DATASET..datasets;
     published.extend(seed::publish(&cluster.member(0)?.data, numbers)?);
     prepare_holders(cluster, published, datasets)?;
 
     progress(&format!("{NAME}: measuring between audit rounds ..."));
-    start(cluster, "", datasets)?;
+    start_all(cluster, "", datasets)?;
     wait_for_first_round(cluster, files)?;
-    let quiet = period(cluster, settings.idle)?;
-    stop(cluster)?;
+    let quiet = measure_period(cluster, settings.idle)?;
+    stop_all(cluster)?;
 
     let seconds = u64::try_from(files / AUDITED_PER_SECOND)?.max(settings.idle.as_secs());
     progress(&format!("{NAME}: measuring with an audit round every {seconds} s ..."));
-    start(cluster, &format!("audit_seconds = {seconds}"), datasets)?;
-    let auditing = audit_round(cluster, Duration::from_secs(seconds))?;
+    start_all(cluster, &format!("audit_seconds = {seconds}"), datasets)?;
+    let auditing = measure_audit_round(cluster, Duration::from_secs(seconds))?;
     ensure!(
         settings.quick || auditing.rate().bytes > auditing.audits() * CHUNK_BYTES,
         "the nodes counted less traffic than their audits need"
     );
-    stop(cluster)?;
+    stop_all(cluster)?;
 
     progress(&format!("{NAME}: measuring with replicas turned off ..."));
     cluster.members.iter().try_for_each(|member| member.wipe(&[REPLICAS]))?;
-    start(cluster, "room_bytes = 0", datasets)?;
+    start_all(cluster, "room_bytes = 0", datasets)?;
     wait_for_offers(cluster, 0)?;
     nodes::wait_until_idle(cluster)?;
-    let off = period(cluster, settings.idle)?;
+    let off = measure_period(cluster, settings.idle)?;
     Ok(Measured { files, off, quiet, auditing })
 }
 
@@ -140,10 +140,10 @@ fn prepare_holders(
     published: &[seed::Published],
     datasets: usize,
 ) -> anyhow::Result<()> {
-    start(cluster, "", datasets)?;
+    start_all(cluster, "", datasets)?;
     wait_for_offers(cluster, HOLDERS)?;
     let statuses = cluster.wait_for_agreement(0)?;
-    stop(cluster)?;
+    stop_all(cluster)?;
     let offer = |status: &Status| (status.agency, planners::rules().offer(status.node));
     let offers: Offers = statuses.iter().map(offer).collect();
     for (member, status) in cluster.members.iter().zip(&statuses).skip(1) {
@@ -168,7 +168,7 @@ fn wait_for_offers(cluster: &Cluster, offers: usize) -> anyhow::Result<()> {
 }
 
 /// Measures one audit interval, in which every node audits each of its files once.
-fn audit_round(cluster: &Cluster, interval: Duration) -> anyhow::Result<Period> {
+fn measure_audit_round(cluster: &Cluster, interval: Duration) -> anyhow::Result<Period> {
     // The work of the start is not part of a round.
     sleep(interval / 8);
     let begun = Instant::now();
@@ -176,7 +176,7 @@ fn audit_round(cluster: &Cluster, interval: Duration) -> anyhow::Result<Period> 
         // The intervals are counted from the epoch, and each has one round at a random time.
         let into_interval = std::time::UNIX_EPOCH.elapsed()?.as_millis() % interval.as_millis();
         sleep(interval.saturating_sub(Duration::from_millis(u64::try_from(into_interval)?)));
-        let measured = period(cluster, interval)?;
+        let measured = measure_period(cluster, interval)?;
         if measured.publisher.audits > 0.0 && measured.holder.audits > 0.0 {
             return Ok(measured);
         }
@@ -184,7 +184,7 @@ fn audit_round(cluster: &Cluster, interval: Duration) -> anyhow::Result<Period> 
     }
 }
 
-fn stop(cluster: &mut Cluster) -> anyhow::Result<()> {
+fn stop_all(cluster: &mut Cluster) -> anyhow::Result<()> {
     std::thread::scope(|scope| {
         let members = cluster.members.iter_mut();
         let stopping: Vec<_> = members.map(|member| scope.spawn(|| member.stop())).collect();
@@ -193,7 +193,7 @@ fn stop(cluster: &mut Cluster) -> anyhow::Result<()> {
 }
 
 /// Starts all nodes with a line in `[replicas]`, and waits until they are connected and agree.
-fn start(cluster: &mut Cluster, setting: &str, datasets: usize) -> anyhow::Result<()> {
+fn start_all(cluster: &mut Cluster, setting: &str, datasets: usize) -> anyhow::Result<()> {
     for index in 0..NODES {
         cluster.member(index)?.replica_settings = vec![setting.to_owned()];
         cluster.launch(index)?;
@@ -212,52 +212,56 @@ fn start(cluster: &mut Cluster, setting: &str, datasets: usize) -> anyhow::Resul
 
 /// Waits until the audits that follow a start have ended, and checks their result.
 fn wait_for_first_round(cluster: &Cluster, files: usize) -> anyhow::Result<()> {
-    let patience = PATIENCE + Duration::from_secs(u64::try_from(2 * files / AUDITED_PER_SECOND)?);
+    let timeout = PATIENCE + Duration::from_secs(u64::try_from(2 * files / AUDITED_PER_SECOND)?);
     let begun = Instant::now();
-    let mut before = 0.0;
+    let mut previous_audits = 0.0;
     loop {
         let metrics = cluster.members.iter().map(Metrics::read).collect::<Result<Vec<_>, _>>()?;
         let sum = |name| metrics.iter().map(|node| node.value(name)).sum::<anyhow::Result<f64>>();
         let audits = sum(AUDITS)?;
-        let short = sum("dela_files_below_target")?;
+        let below_target = sum("dela_files_below_target")?;
         ensure!(
             sum("dela_replicas_stored_total")? < 1.0,
             "the holders did not accept the prepared replicas\nhint: update bench/replicas/seed.rs"
         );
-        if audits >= figure(files * HOLDERS) && audits <= before && short < 1.0 {
+        let has_audited_all = audits >= figure(files * HOLDERS);
+        let has_stopped_auditing = audits <= previous_audits;
+        if has_audited_all && has_stopped_auditing && below_target < 1.0 {
             return nodes::wait_until_idle(cluster);
         }
         ensure!(
-            begun.elapsed() < patience,
-            "timed out after {audits} audits, with {short} files below their target"
+            begun.elapsed() < timeout,
+            "timed out after {audits} audits, with {below_target} files below their target"
         );
-        before = audits;
+        previous_audits = audits;
         sleep(ROUND_ENDED_AFTER);
     }
 }
 
 /// Measures the nodes for some time.
-fn period(cluster: &Cluster, window: Duration) -> anyhow::Result<Period> {
-    let read = || cluster.members.iter().map(Metrics::read_current).collect::<Result<Vec<_>, _>>();
-    let before = read()?;
+fn measure_period(cluster: &Cluster, window: Duration) -> anyhow::Result<Period> {
+    let read_metrics =
+        || cluster.members.iter().map(Metrics::read_current).collect::<Result<Vec<_>, _>>();
+    let before = read_metrics()?;
     let cpu = nodes::cpu_time_during(cluster, window)?;
-    let after = read()?;
+    let after = read_metrics()?;
     let mut period = Period { publisher: Usage::default(), holder: Usage::default() };
     let counters = before.iter().zip(&after).zip(cpu);
     for (index, (member, ((before, after), cpu))) in
         cluster.members.iter().zip(counters).enumerate()
     {
-        let (usage, share) = match index {
+        let (usage, weight) = match index {
             0 => (&mut period.publisher, 1.0),
             _ => (&mut period.holder, 1.0 / figure(HOLDERS)),
         };
-        let grown = |name| anyhow::Ok(after.value(name)? - before.value(name)?);
-        let bytes = grown("dela_peer_bytes_sent_total")? + grown("dela_peer_bytes_received_total")?;
-        let per_second = share / window.as_secs_f64();
+        let increase = |name| anyhow::Ok(after.value(name)? - before.value(name)?);
+        let bytes =
+            increase("dela_peer_bytes_sent_total")? + increase("dela_peer_bytes_received_total")?;
+        let per_second = weight / window.as_secs_f64();
         usage.rate = usage.rate + Cost { bytes, cpu_seconds: cpu.as_secs_f64() } * per_second;
-        usage.audits += grown(AUDITS)? * per_second;
+        usage.audits += increase(AUDITS)? * per_second;
         let (resident, _) = member.memory().context("could not read a node's memory")?;
-        usage.megabytes += figure(resident) / 1e6 * share;
+        usage.megabytes += figure(resident) / 1e6 * weight;
     }
     Ok(period)
 }
@@ -282,14 +286,15 @@ impl Measured {
 
     fn rows(&self) -> Vec<Row> {
         // The publisher audits every copy, and each replica's holder audits the other replicas.
-        let by_publisher = figure(self.files * HOLDERS);
-        let by_all = by_publisher + figure(self.files * REPLICAS_TARGET * (REPLICAS_TARGET - 1));
-        let publisher_seconds = by_publisher / self.auditing.publisher.audits;
+        let publisher_audits = figure(self.files * HOLDERS);
+        let all_audits =
+            publisher_audits + figure(self.files * REPLICAS_TARGET * (REPLICAS_TARGET - 1));
+        let publisher_seconds = publisher_audits / self.auditing.publisher.audits;
         let mut rows = self.rows_of("publisher", |period| period.publisher, publisher_seconds);
         rows.extend(self.rows_of(
             "holder",
             |period| period.holder,
-            by_all / self.auditing.audits(),
+            all_audits / self.auditing.audits(),
         ));
         let what = format!("{} files, audits per second", self.files);
         let count = |when: &str, period: &Period| {
@@ -301,10 +306,10 @@ impl Measured {
 
     /// Returns the rows of one node. At the measured rate of audits, its part in a round takes
     /// `round_seconds`.
-    fn rows_of(&self, node: &str, of: fn(&Period) -> Usage, round_seconds: f64) -> Vec<Row> {
-        let off = of(&self.off);
-        let quiet = of(&self.quiet);
-        let auditing = of(&self.auditing);
+    fn rows_of(&self, node: &str, usage_in: fn(&Period) -> Usage, round_seconds: f64) -> Vec<Row> {
+        let off = usage_in(&self.off);
+        let quiet = usage_in(&self.quiet);
+        let auditing = usage_in(&self.auditing);
         let round = (auditing.rate - quiet.rate) * round_seconds;
         let what = |what: &str| format!("{} files, {node}, {what}", self.files);
         let costs = [

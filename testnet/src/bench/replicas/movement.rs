@@ -11,7 +11,7 @@ use dela_protocol::file_replicas::FileKey;
 use dela_protocol::limits::{REPLICAS_TARGET, SHARED_FILE_BYTES_MAX};
 
 use super::planners::{Federation, PROBE_EVERY};
-use crate::bench::table::{Row, Unit, figure, quantile};
+use crate::bench::table::{MAXIMUM, Row, Unit, figure, quantile};
 use crate::bench::{Settings, progress};
 use crate::chance::Chance;
 
@@ -48,12 +48,13 @@ struct Movement {
 
 pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let agencies = if settings.quick { AGENCIES_QUICK } else { AGENCIES };
-    let sizes = sizes(settings.files);
+    let sizes = log_normal_sizes(settings.files);
     progress(&format!("{NAME}: placing {} files at {agencies} agencies ...", sizes.len()));
     let mut federation = Federation::new(agencies, &sizes)?;
-    let first = federation.settle()?.fetched;
-    let first = bytes(&federation, first.iter()) / replica_bytes(&federation);
-    let day = federation.run_for(DAY);
+    let first_fetches = federation.settle()?.fetched;
+    let first_placement =
+        total_bytes(&federation, first_fetches.iter()) / replica_bytes(&federation);
+    let steady_day = federation.run_for(DAY);
 
     let mut leaving = Vec::new();
     let mut joining = Vec::new();
@@ -61,13 +62,18 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     let changes = settings.repeats.min(agencies / 2);
     for number in 0..changes {
         progress(&format!("{NAME}: repeat {} of {changes} ...", number + 1));
-        leaving.push(change(&mut federation, agencies, |all| all.leave(number))?);
-        joining.push(change(&mut federation, agencies, |all| all.join(agencies + number))?);
+        let leave = |federation: &mut Federation| federation.leave(number);
+        let join = |federation: &mut Federation| federation.join(agencies + number);
+        leaving.push(measure_change(&mut federation, agencies, leave)?);
+        joining.push(measure_change(&mut federation, agencies, join)?);
     }
 
-    let all = |of: fn(&Movement) -> f64| leaving.iter().chain(&joining).map(of).collect::<Vec<_>>();
-    let moved = |changes: &[Movement]| changes.iter().map(|one| one.bytes).collect::<Vec<_>>();
-    let mut ratios = all(|one| one.bytes);
+    let of_all_changes = |value_of: fn(&Movement) -> f64| {
+        leaving.iter().chain(&joining).map(value_of).collect::<Vec<_>>()
+    };
+    let moved =
+        |changes: &[Movement]| changes.iter().map(|movement| movement.bytes).collect::<Vec<_>>();
+    let mut ratios = of_all_changes(|movement| movement.bytes);
     let mean = ratios.iter().sum::<f64>() / figure(ratios.len());
     let ratio = |what: &str, values| Row::new(NAME, what, Unit::Ratio, values);
     let probes = figure(agencies * (agencies - 1)) * DAY.div_duration_f64(PROBE_EVERY);
@@ -78,39 +84,42 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
             sizes.len(),
             figure(sizes.iter().sum::<u64>()) / 1e6
         )),
-        ratio("bytes moved / ideal share, worst", vec![quantile(&mut ratios, 1_000)])
+        ratio("bytes moved / ideal share, worst", vec![quantile(&mut ratios, MAXIMUM)])
             .at_most(RATIO_MAX),
         ratio("bytes moved / ideal share, an agency leaves", moved(&leaving)),
         ratio("bytes moved / ideal share, an agency joins", moved(&joining)),
-        ratio("files moved / ideal share", all(|one| one.files)),
-        ratio("bytes moved / bytes that the placement order moves", all(|one| one.overhead)),
+        ratio("files moved / ideal share", of_all_changes(|movement| movement.files)),
+        ratio(
+            "bytes moved / bytes that the placement order moves",
+            of_all_changes(|movement| movement.overhead),
+        ),
         Row::new(
             NAME,
             "missing or surplus replicas afterwards",
             Unit::Count,
-            all(|one| one.misplaced),
+            of_all_changes(|movement| movement.misplaced),
         ),
-        ratio("first placement, bytes fetched / bytes of all replicas", vec![first]),
-        ratio("steady day, audits per file", vec![figure(day.audits) / figure(sizes.len())]),
+        ratio("first placement, bytes fetched / bytes of all replicas", vec![first_placement]),
+        ratio("steady day, audits per file", vec![figure(steady_day.audits) / figure(sizes.len())]),
         ratio(
             "steady day, questions per pair and probe interval",
-            vec![figure(day.questions) / probes],
+            vec![figure(steady_day.questions) / probes],
         ),
     ])
 }
 
 /// Makes a change, and runs the federation until it is steady again.
-fn change(
+fn measure_change(
     federation: &mut Federation,
     agencies: usize,
-    make: impl FnOnce(&mut Federation),
+    apply_change: impl FnOnce(&mut Federation),
 ) -> anyhow::Result<Movement> {
     let before = federation.placement();
-    make(federation);
+    apply_change(federation);
     let fetched = federation.settle()?.fetched;
     let after = federation.placement();
-    let moved = bytes(federation, fetched.iter());
-    let needed = bytes(federation, after.difference(&before).map(|(_, key)| key));
+    let moved = total_bytes(federation, fetched.iter());
+    let needed = total_bytes(federation, after.difference(&before).map(|(_, key)| key));
     Ok(Movement {
         bytes: moved / (replica_bytes(federation) / figure(agencies)),
         files: figure(fetched.len()) / (figure(after.len()) / figure(agencies)),
@@ -119,13 +128,13 @@ fn change(
     })
 }
 
-fn bytes<'a>(federation: &Federation, files: impl Iterator<Item = &'a FileKey>) -> f64 {
+fn total_bytes<'a>(federation: &Federation, files: impl Iterator<Item = &'a FileKey>) -> f64 {
     figure(files.map(|key| federation.nominal_bytes(key)).sum::<u64>())
 }
 
 /// Returns the bytes of all replicas when every file has its target.
 fn replica_bytes(federation: &Federation) -> f64 {
-    bytes(federation, federation.files()) * figure(REPLICAS_TARGET)
+    total_bytes(federation, federation.files()) * figure(REPLICAS_TARGET)
 }
 
 /// Draws log-normal file sizes, with the Box-Muller transform.
@@ -134,7 +143,7 @@ fn replica_bytes(federation: &Federation) -> f64 {
     clippy::cast_sign_loss,
     reason = "a size is positive, and its fraction does not matter"
 )]
-fn sizes(files: usize) -> Vec<u64> {
+fn log_normal_sizes(files: usize) -> Vec<u64> {
     const STEPS: u64 = 1 << 53;
     let mut chance = Chance::new(1);
     let mut uniform = || figure(chance.below(STEPS) + 1) / figure(STEPS);
@@ -151,7 +160,7 @@ mod tests {
 
     #[test]
     fn the_sizes_have_the_documented_median_and_skew() {
-        let mut sizes = sizes(10_000);
+        let mut sizes = log_normal_sizes(10_000);
         sizes.sort_unstable();
         assert!((90_000..110_000).contains(&sizes[5_000]), "{}", sizes[5_000]);
         assert!(sizes[9_900..].iter().sum::<u64>() > sizes.iter().sum::<u64>() / 3);

@@ -111,18 +111,18 @@ pub(super) fn cpu_time_during(
     let processes = cluster.members.iter().map(Member::process_id);
     let processes: Vec<u32> = processes.collect::<Option<_>>().context("a node is not running")?;
     let begun = Instant::now();
-    let first: Vec<_> = processes.iter().copied().map(thread_times).collect();
-    let mut last = first.clone();
-    while let Some(left) = window.checked_sub(begun.elapsed()) {
-        sleep(left.min(SAMPLE_EVERY));
-        for (times, process) in last.iter_mut().zip(&processes) {
+    let at_start: Vec<_> = processes.iter().copied().map(thread_times).collect();
+    let mut latest = at_start.clone();
+    while let Some(remaining) = window.checked_sub(begun.elapsed()) {
+        sleep(remaining.min(SAMPLE_EVERY));
+        for (times, process) in latest.iter_mut().zip(&processes) {
             times.extend(thread_times(*process));
         }
     }
-    let used = |(first, last): (&BTreeMap<_, Duration>, &BTreeMap<_, Duration>)| {
-        last.values().sum::<Duration>().saturating_sub(first.values().sum())
+    let used = |(at_start, latest): (&BTreeMap<_, Duration>, &BTreeMap<_, Duration>)| {
+        latest.values().sum::<Duration>().saturating_sub(at_start.values().sum())
     };
-    Ok(first.iter().zip(&last).map(used).collect())
+    Ok(at_start.iter().zip(&latest).map(used).collect())
 }
 
 /// Returns the CPU time of each running thread of a process.

@@ -78,8 +78,10 @@ fn copy(from: &mut impl Read, to: &mut impl Write) -> io::Result<()> {
     let mut block = vec![0; BLOCK_BYTES];
     loop {
         let mut filled = 0;
-        while let Some(rest @ [_, ..]) = block.get_mut(filled..) {
-            match from.read(rest)? {
+        while let Some(unfilled) = block.get_mut(filled..)
+            && !unfilled.is_empty()
+        {
+            match from.read(unfilled)? {
                 0 => break,
                 read => filled += read,
             }

@@ -41,7 +41,7 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     let first_offers = offers(0..AGENCIES);
     let later_offers = offers(0..=AGENCIES);
     let resident = || memory(std::process::id()).context("could not read this process's memory");
-    let (before, _) = resident()?;
+    let (resident_before, _) = resident()?;
 
     let mut planner = Planner::new(ids(0).0, rules(), Timing::default(), [1; 32], START);
     planner.set_offers(first_offers, START);
@@ -58,7 +58,7 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     }
     let first_step = timed(|| planner.step(START, |_| true));
     let placement = timed(|| planner.step(START.after(SETTLED_AFTER), |_| true));
-    let added = figure(resident()?.0.saturating_sub(before));
+    let added_bytes = figure(resident()?.0.saturating_sub(resident_before));
     let new_offer = timed(|| {
         planner.set_offers(later_offers, START.after(2 * SETTLED_AFTER));
         planner.step(START.after(3 * SETTLED_AFTER), |_| true)
@@ -69,11 +69,11 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     };
     let time = |what: &str, time: Duration| row(what, Unit::Milliseconds, time.as_secs_f64() * 1e3);
     Ok(vec![
-        row("resident memory", Unit::Megabytes, added / 1e6).note(format!(
+        row("resident memory", Unit::Megabytes, added_bytes / 1e6).note(format!(
             "{AGENCIES} offers, before any replica is fetched; too low if an earlier benchmark has \
              left freed memory in this process"
         )),
-        row("resident memory per file", Unit::Bytes, added / figure(files)),
+        row("resident memory per file", Unit::Bytes, added_bytes / figure(files)),
         time("listing", listing),
         time("first step", first_step),
         time("placement of all files", placement),

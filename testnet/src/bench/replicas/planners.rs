@@ -188,11 +188,12 @@ impl Federation {
         let deadline = self.now.after(STEADY_WITHIN);
         let placement = self.placement();
         self.fetched_at = self.now;
-        let is_quiet = |all: &Self| all.now >= all.fetched_at.after(STEADY_AFTER);
+        let is_quiet =
+            |federation: &Self| federation.now >= federation.fetched_at.after(STEADY_AFTER);
         while self.now < deadline && !(is_quiet(self) && self.replicas() == placement) {
             self.run_until(self.now.after(CHECK_EVERY));
         }
-        ensure!(is_quiet(self), "the planners still fetch files after three days");
+        ensure!(is_quiet(self), "the planners still fetch files after four days");
         Ok(std::mem::take(&mut self.activity))
     }
 
@@ -329,8 +330,9 @@ impl Federation {
                     self.activity.fetched.push(key);
                     self.fetched_at = now;
                     let bytes = self.files.get(&key).map_or(0, |file| file.nominal_bytes);
-                    let time = 4 * LATENCY + Duration::from_micros(bytes / BYTES_PER_MICROSECOND);
-                    events.push((now.after(time), agency, Event::Fetched(key)));
+                    let fetch_time =
+                        4 * LATENCY + Duration::from_micros(bytes / BYTES_PER_MICROSECOND);
+                    events.push((now.after(fetch_time), agency, Event::Fetched(key)));
                 }
                 Action::Delete { key, .. } => {
                     member.held.remove(&key);
@@ -339,14 +341,18 @@ impl Federation {
             }
         }
 
-        let wake = member.planner.next_wake().map(|at| at.max(now.after(Duration::from_millis(1))));
-        if let Some(at) = wake.filter(|at| member.wake_at.is_none_or(|queued| *at < queued)) {
-            member.wake_at = Some(at);
-            events.push((at, agency, Event::Wake));
+        // A planner that is due at once still waits a millisecond, so that virtual time advances.
+        let earliest = now.after(Duration::from_millis(1));
+        let next_wake = member.planner.next_wake().map(|due| due.max(earliest));
+        if let Some(due) = next_wake
+            && member.wake_at.is_none_or(|queued| due < queued)
+        {
+            member.wake_at = Some(due);
+            events.push((due, agency, Event::Wake));
         }
 
-        for (at, agency, event) in events {
-            self.schedule(at, agency, event);
+        for (due, agency, event) in events {
+            self.schedule(due, agency, event);
         }
     }
 }

@@ -77,7 +77,7 @@ async fn mean_cost(probes: u8) -> anyhow::Result<Cost> {
         tokio::time::sleep(Duration::from_millis(1)).await;
         let watch = Stopwatch::start();
         Box::pin(probe(&mut auditor, &proxy.address())).await?;
-        cpu += watch.stop().1;
+        cpu += watch.cpu_time();
     }
     answering.abort();
 

@@ -101,15 +101,15 @@ pub(super) struct UnitCosts {
 
 /// Returns the rows of the unit costs and of the projection.
 pub(super) fn rows(units: &UnitCosts) -> anyhow::Result<Vec<Row>> {
-    let large = large_file_surcharge()?;
+    let large_surcharge = large_file_surcharge()?;
     let unit_costs = [
         ("q, a quiet second", units.quiet),
         ("c, a second of an idle connection", units.connection),
         ("a, an audit of a small file", units.audit),
-        ("l, what a large file adds to an audit", large),
+        ("l, what a large file adds to an audit", large_surcharge),
         ("p, a probe over a new connection", units.probe),
     ];
-    let parts = parts(units, large);
+    let parts = parts(units, large_surcharge);
     let total = parts.iter().fold(Cost::default(), |sum, (_, cost)| sum + *cost);
     let projected = parts.into_iter().chain([("total", total)]).flat_map(|(what, cost)| {
         cost.rows(&format!("projected day, {AGENCIES} agencies, {FILES} files, {what}"))
@@ -120,17 +120,17 @@ pub(super) fn rows(units: &UnitCosts) -> anyhow::Result<Vec<Row>> {
 
 /// Returns the parts of a node's daily cost. On average a node answers as many questions as it
 /// sends, so it bears the cost of both ends once for each that it sends.
-fn parts(units: &UnitCosts, large: Cost) -> [(&'static str, Cost); 5] {
+fn parts(units: &UnitCosts, large_surcharge: Cost) -> [(&'static str, Cost); 5] {
     let own_files = figure(FILES) / figure(AGENCIES);
     // The publisher audits three holders, and each of these the other two.
     let audits = own_files * figure(REPLICAS_TARGET * REPLICAS_TARGET);
     let probes = figure(AGENCIES - 1) * DAY / Timing::default().probe_every.as_secs_f64();
     [
         ("quiet node", units.quiet * DAY),
-        ("audits of replicas", (units.audit + large) * audits),
+        ("audits of replicas", (units.audit + large_surcharge) * audits),
         (
             "audits of small copies",
-            (units.audit + large) * (own_files * figure(SMALL_COPIES_AUDITED)),
+            (units.audit + large_surcharge) * (own_files * figure(SMALL_COPIES_AUDITED)),
         ),
         ("probes", units.probe * probes),
         ("open connections of probes", units.connection * (2.0 * probes * CONNECTION_SECONDS)),
@@ -150,9 +150,10 @@ fn large_file_surcharge() -> anyhow::Result<Cost> {
         std::hint::black_box(proof.context("could not build a proof")?);
     }
     let cpu_seconds = (begun.elapsed() / TRIES).as_secs_f64();
-    let depth = |bytes| f64::from(Proof::chunks(bytes).ilog2());
-    let steps = depth(SHARED_FILE_BYTES_MAX) - depth(u64::try_from(super::seed::FILE_BYTES)?);
-    Ok(Cost { bytes: 2.0 * steps * PATH_STEP_BYTES, cpu_seconds })
+    let tree_depth = |bytes| f64::from(Proof::chunks(bytes).ilog2());
+    let extra_path_steps =
+        tree_depth(SHARED_FILE_BYTES_MAX) - tree_depth(u64::try_from(super::seed::FILE_BYTES)?);
+    Ok(Cost { bytes: 2.0 * extra_path_steps * PATH_STEP_BYTES, cpu_seconds })
 }
 
 #[cfg(test)]

@@ -54,16 +54,17 @@ pub(super) fn publish(data: &Path, datasets: Range<usize>) -> anyhow::Result<Vec
     let mut statements = Vec::new();
     let mut published = Vec::new();
     thread::scope(|scope| {
-        let write = |first| {
+        let spawn_writer = |first| {
             let numbers = datasets.clone().skip(first).step_by(THREADS);
             scope.spawn(move || {
-                numbers.map(|number| dataset(files, &agency, number)).collect::<Result<Vec<_>, _>>()
+                numbers
+                    .map(|number| store_dataset(files, &agency, number))
+                    .collect::<Result<Vec<_>, _>>()
             })
         };
-        for writer in (0..THREADS).map(write).collect::<Vec<_>>() {
-            for (description, editions) in
-                writer.join().map_err(|_| anyhow!("a thread panicked"))??
-            {
+        for writer in (0..THREADS).map(spawn_writer).collect::<Vec<_>>() {
+            let stored = writer.join().map_err(|_| anyhow!("a thread panicked"))??;
+            for (description, editions) in stored {
                 statements.push(Statement::describe(RecordKind::Dataset, &description));
                 statements.push(editions.statement());
                 for edition in editions.files.iter().flat_map(|file| &file.editions) {
@@ -79,8 +80,8 @@ pub(super) fn publish(data: &Path, datasets: Range<usize>) -> anyhow::Result<Vec
     let membership = Home::of(data)?.context("the node has no federation")?.federation;
     let high_water = data.join(folder::HIGH_WATER);
     let store = SledStore::open(&data.join(folder::STORE), &high_water, membership.id())?.store;
-    let own = Some((identity.agency.clone(), identity.signer.clone()));
-    let mut replica = Replica::open(store, membership.federation(), own, 1, now())?;
+    let own_agency = Some((identity.agency.clone(), identity.signer.clone()));
+    let mut replica = Replica::open(store, membership.federation(), own_agency, 1, now())?;
     replica.publish(statements, now())?;
     Ok(published)
 }
@@ -107,7 +108,7 @@ pub(super) fn copy(
 }
 
 /// Stores the files of a dataset, and returns its description and their editions.
-fn dataset(
+fn store_dataset(
     files: &Files,
     agency: &AgencyId,
     number: usize,
@@ -122,14 +123,14 @@ fn dataset(
     let mut chance = Chance::new(u64::try_from(number)?);
     let mut editions = Editions { dataset: EntityId::of(agency, &iri), files: Vec::new() };
     for index in 0..FILES_PER_DATASET {
-        let edition = store(files, &chance.bytes(FILE_BYTES))?;
+        let edition = store_file(files, &chance.bytes(FILE_BYTES))?;
         editions.files.push(DataFile { name: format!("{index}.bin"), editions: vec![edition] });
     }
     Ok((description, editions))
 }
 
 /// Stores a file that has no tables.
-fn store(files: &Files, content: &[u8]) -> anyhow::Result<Edition> {
+fn store_file(files: &Files, content: &[u8]) -> anyhow::Result<Edition> {
     let draft = files.draft();
     let tables = files.draft();
     fs::write(draft.path(), content)?;

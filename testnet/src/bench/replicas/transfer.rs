@@ -42,6 +42,7 @@ const FILE_NAME: &str = "prov.bin";
 
 const PUBLISHER: usize = 0;
 const RECEIVER: usize = 1;
+const HUB: usize = 2;
 
 /// The results of one repeat, in milliseconds.
 #[derive(Debug, Clone, Copy)]
@@ -84,31 +85,35 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
         repeats.push(pair.measure()?);
     }
 
-    let row = |what: &str, unit, of: fn(&Repeat) -> f64| {
+    let row = |what: &str, unit, value_of: fn(&Repeat) -> f64| {
         let what = format!("{what}, {} MB", bytes / 1_000_000);
-        Row::new(NAME, what, unit, repeats.iter().map(of).collect())
+        Row::new(NAME, what, unit, repeats.iter().map(value_of).collect())
     };
-    let time = |what: &str, of: fn(&Repeat) -> f64| row(what, Unit::Milliseconds, of);
+    let time = |what: &str, value_of: fn(&Repeat) -> f64| row(what, Unit::Milliseconds, value_of);
     Ok(vec![
-        row("visitor's download / plain HTTP", Unit::Ratio, |one| one.visitor / one.plain)
+        row("visitor's download / plain HTTP", Unit::Ratio, |repeat| repeat.visitor / repeat.plain)
             .at_most(RATIO_MAX)
             .note("the file passes two connections, and is written twice"),
-        row("replication after a pin / plain HTTP", Unit::Ratio, |one| one.pinned / one.plain)
-            .at_most(RATIO_MAX)
-            .note("the replica is synced to the disk, and the plain download is not"),
-        row("replication after a pin / plain HTTP and fsync", Unit::Ratio, |one| {
-            one.pinned / one.plain_synced
+        row("replication after a pin / plain HTTP", Unit::Ratio, |repeat| {
+            repeat.pinned / repeat.plain
+        })
+        .at_most(RATIO_MAX)
+        .note("the replica is synced to the disk, and the plain download is not"),
+        row("replication after a pin / plain HTTP and fsync", Unit::Ratio, |repeat| {
+            repeat.pinned / repeat.plain_synced
         }),
-        row("download through a hub / plain HTTP", Unit::Ratio, |one| one.relayed / one.plain)
-            .at_most(RELAYED_RATIO_MAX),
-        time("download through a hub", |one| one.relayed),
-        time("plain HTTP", |one| one.plain),
-        time("plain HTTP and fsync", |one| one.plain_synced),
-        time("plain HTTP, first byte", |one| one.plain_first_byte),
-        time("visitor's download", |one| one.visitor),
-        time("visitor's download, first byte", |one| one.visitor_first_byte),
-        time("visitor's download, CPU time of both nodes", |one| one.visitor_cpu),
-        time("replication after a pin", |one| one.pinned),
+        row("download through a hub / plain HTTP", Unit::Ratio, |repeat| {
+            repeat.relayed / repeat.plain
+        })
+        .at_most(RELAYED_RATIO_MAX),
+        time("download through a hub", |repeat| repeat.relayed),
+        time("plain HTTP", |repeat| repeat.plain),
+        time("plain HTTP and fsync", |repeat| repeat.plain_synced),
+        time("plain HTTP, first byte", |repeat| repeat.plain_first_byte),
+        time("visitor's download", |repeat| repeat.visitor),
+        time("visitor's download, first byte", |repeat| repeat.visitor_first_byte),
+        time("visitor's download, CPU time of both nodes", |repeat| repeat.visitor_cpu),
+        time("replication after a pin", |repeat| repeat.pinned),
     ])
 }
 
@@ -121,7 +126,7 @@ impl Pair<'_> {
         let syncing = Instant::now();
         File::options().write(true).open(&target)?.sync_all()?;
         let plain_synced = plain.written + syncing.elapsed();
-        self.check(&target)?;
+        self.ensure_same_as_source(&target)?;
         fs::remove_file(&target)?;
 
         let receiver = &self.cluster.member(RECEIVER)?.http;
@@ -129,7 +134,7 @@ impl Pair<'_> {
         let cpu_before = nodes::cpu_time(&self.cluster);
         let visitor = plain_http::download(&url, &target)?;
         let visitor_cpu = nodes::cpu_time(&self.cluster).saturating_sub(cpu_before);
-        self.check(&target)?;
+        self.ensure_same_as_source(&target)?;
         fs::remove_file(&target)?;
 
         let shared = self.share()?;
@@ -140,7 +145,7 @@ impl Pair<'_> {
         let url =
             format!("{}/dataset/{dataset}/file/{FILE_NAME}", self.cluster.member(RECEIVER)?.http);
         let relayed = plain_http::download(&url, &target)?;
-        self.check(&target)?;
+        self.ensure_same_as_source(&target)?;
         let milliseconds = |time: Duration| time.as_secs_f64() * 1_000.0;
         Ok(Repeat {
             plain: milliseconds(plain.written),
@@ -157,16 +162,16 @@ impl Pair<'_> {
     /// Restarts the two nodes as leaves of a third.
     fn connect_through_hub(&mut self) -> anyhow::Result<()> {
         self.cluster.add(sample::agencies(3).pop().context("there is no third agency")?)?;
-        let hub = self.cluster.member(2)?.p2p.clone();
+        let hub = self.cluster.member(HUB)?.p2p.clone();
         for member in self.cluster.members.iter_mut().take(2) {
             member.stop()?;
             member.p2p = String::new();
             member.peers = vec![hub.clone()];
         }
         self.cluster.start_connected()?;
-        let client = self.cluster.member(2)?.client.clone();
-        self.cluster.wait_for(2, "two leaves", |_| {
-            client.peers().is_ok_and(|it| it.extension::<NetworkRoles>().leaves == 2)
+        let client = self.cluster.member(HUB)?.client.clone();
+        self.cluster.wait_for(HUB, "two leaves", |_| {
+            client.peers().is_ok_and(|peers| peers.extension::<NetworkRoles>().leaves == 2)
         })?;
         Ok(())
     }
@@ -174,6 +179,7 @@ impl Pair<'_> {
     /// Shares a new file in a new dataset, and waits until both nodes know it and are idle.
     fn share(&mut self) -> anyhow::Result<SharedFile> {
         self.datasets += 1;
+        // Other leading bytes make it a new file, of which the receiver has nothing.
         for (byte, new) in self.content.iter_mut().zip(self.datasets.to_be_bytes()) {
             *byte = new;
         }
@@ -209,11 +215,11 @@ impl Pair<'_> {
             sleep(POLL);
         }
         let took = begun.elapsed();
-        self.check(&path)?;
+        self.ensure_same_as_source(&path)?;
         Ok(took)
     }
 
-    fn check(&self, path: &Path) -> anyhow::Result<()> {
+    fn ensure_same_as_source(&self, path: &Path) -> anyhow::Result<()> {
         ensure!(fs::read(path)? == *self.content, "{} differs from the source", path.display());
         Ok(())
     }

@@ -68,7 +68,10 @@ pub(super) struct Model {
 
 impl Agency {
     pub(super) fn count(&self, figure: &str, month: usize) -> u32 {
-        self.entries.iter().map(|it| u32::from(it.0 <= month && it.1.contains(&figure))).sum()
+        self.entries
+            .iter()
+            .map(|(added, figures)| u32::from(*added <= month && figures.contains(&figure)))
+            .sum()
     }
 
     fn add_notes(&mut self, number: usize) -> anyhow::Result<()> {
@@ -90,34 +93,40 @@ impl Agency {
     }
 
     fn add_history(&mut self, months: &[String], specification: EntityId) {
-        for (month, name) in months.iter().enumerate().take(NOW).skip(self.joined) {
+        for (month, month_name) in months.iter().enumerate().take(NOW).skip(self.joined) {
             let mut summary = MonthlySummary::new(
-                name.clone(),
-                SIGNED.split(' ').map(|it| self.count(it, month)).collect(),
+                month_name.clone(),
+                SIGNED.split(' ').map(|figure| self.count(figure, month)).collect(),
             );
             summary.specifications.push((specification, self.count("follows", month)));
             self.statements.extend(self.signs.then(|| summary.statement()));
             let others = Uses { opened: 10 * month as u64, files: 3, tables: 1 };
             self.statements.push(
-                Counts { month: name.clone(), datasets: Vec::new(), others, searches: Vec::new() }
-                    .statement(),
+                Counts {
+                    month: month_name.clone(),
+                    datasets: Vec::new(),
+                    others,
+                    searches: Vec::new(),
+                }
+                .statement(),
             );
         }
     }
 }
 
 impl Model {
-    pub(super) fn new(count: usize, datasets: usize) -> anyhow::Result<Self> {
+    pub(super) fn new(agency_count: usize, datasets: usize) -> anyhow::Result<Self> {
         let now = SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis().try_into()?;
         let today = Day::of(Timestamp::from_millis(now));
-        let days = core::iter::successors(Some(today), |it| Some(it.month_begin().before(1)));
+        let day_of_each_month =
+            core::iter::successors(Some(today), |day| Some(day.month_begin().before(1)));
         let mut months: Vec<_> =
-            days.take(NOW + 1).map(|it| format!("{:.7}", it.to_string())).collect();
+            day_of_each_month.take(NOW + 1).map(|day| format!("{:.7}", day.to_string())).collect();
         months.reverse();
 
         let mut agencies = Vec::new();
-        let mut next = 0;
-        for (number, municipality) in municipalities::all().iter().take(count).enumerate() {
+        let mut next_dataset = 0;
+        for (number, municipality) in municipalities::all().iter().take(agency_count).enumerate() {
             let joined = if number % 2 == 0 { 1 } else { 1 + number * 7 % NOW };
             let created = Timestamp::parse_rfc3339(&format!("{}-01T00:00:00Z", months[joined]));
             let publisher = Publisher::created_at(number as u64, created.context("invalid month")?);
@@ -133,13 +142,15 @@ impl Model {
             };
 
             // The sizes range from none to twice the mean.
-            for place in 0..datasets.div_ceil(count) * ((number + 1) % 5) / 2 {
-                let (statement, figures) = dataset(next, place == 0 && number % 7 != 1, today)?;
+            for index in 0..datasets.div_ceil(agency_count) * ((number + 1) % 5) / 2 {
+                let follows_specification = index == 0 && number % 7 != 1;
+                let (statement, figures) = dataset(next_dataset, follows_specification, today)?;
                 let id = statement.entity(&agency.publisher.id());
                 agency.statements.push(statement);
                 agency.statements.extend(figures.contains(&"follows").then(|| shared_table(id)));
-                agency.entries.push((joined + next * 13 % (NOW + 1 - joined), figures));
-                next += 1;
+                let published_month = joined + next_dataset * 13 % (NOW + 1 - joined);
+                agency.entries.push((published_month, figures));
+                next_dataset += 1;
             }
             agency.add_notes(number)?;
             agencies.push(agency);
@@ -190,10 +201,10 @@ fn shared_table(dataset: EntityId) -> Statement {
 /// Returns a dataset, and the figures that its properties should add to.
 fn dataset(
     number: usize,
-    follows: bool,
+    follows_specification: bool,
     today: Day,
 ) -> anyhow::Result<(Statement, Vec<&'static str>)> {
-    let own = format!("https://data.example/{number}");
+    let dataset = format!("https://data.example/{number}");
     let file = format!("https://data.example/{number}/file");
     let mut triples = Vec::new();
     let mut figures = Vec::new();
@@ -202,54 +213,54 @@ fn dataset(
         figures.extend(counted);
     };
     let iri = |text: &str| Object::Iri(text.to_owned());
-    let every = |step| number.is_multiple_of(step);
+    let is_one_in = |step| number.is_multiple_of(step);
 
-    add(&own, term::RDF_TYPE, iri("http://www.w3.org/ns/dcat#Dataset"), &["datasets"]);
-    add(&own, term::DCTERMS_TITLE, Object::in_language(format!("Mätning {number}"), "sv"), &[]);
-    if !every(17) {
+    add(&dataset, term::RDF_TYPE, iri("http://www.w3.org/ns/dcat#Dataset"), &["datasets"]);
+    add(&dataset, term::DCTERMS_TITLE, Object::in_language(format!("Mätning {number}"), "sv"), &[]);
+    if !is_one_in(17) {
         add(
-            &own,
+            &dataset,
             term::DCTERMS_DESCRIPTION,
             Object::in_language("Påhittad.", "sv"),
             &["dcat_ap", "dcat_ap_mandatory"],
         );
     }
-    if follows {
-        add(&own, term::DCTERMS_CONFORMS_TO, iri(LEDGER.iri), &["follows"]);
+    if follows_specification {
+        add(&dataset, term::DCTERMS_CONFORMS_TO, iri(LEDGER.iri), &["follows"]);
     }
 
     // A dataset that follows the specification shares a CSV file.
-    if follows || !every(11) {
-        add(&own, term::DCAT_DISTRIBUTION, iri(&file), &[]);
+    if follows_specification || !is_one_in(11) {
+        add(&dataset, term::DCAT_DISTRIBUTION, iri(&file), &[]);
         add(&file, term::RDF_TYPE, iri("http://www.w3.org/ns/dcat#Distribution"), &[]);
         add(&file, term::DCAT_ACCESS_URL, iri("https://data.example/"), &["access_url"]);
-        if follows || every(2) {
+        if follows_specification || is_one_in(2) {
             let counted = ["download_url", "download_or_api"];
             add(&file, term::DCAT_DOWNLOAD_URL, iri("https://data.example/file"), &counted);
         }
-        let (format, counted) = if every(3) && !follows {
+        let (format, counted) = if is_one_in(3) && !follows_specification {
             ("PDF", vec![])
         } else {
             ("CSV", vec!["machine_readable", "open_format"])
         };
         add(&file, term::DCTERMS_FORMAT, iri(&format!("{AUTHORITY}/file-type/{format}")), &counted);
-        if !every(5) {
+        if !is_one_in(5) {
             add(&file, term::DCTERMS_LICENSE, iri(CC0), &["open", "licensed"]);
-        } else if every(2) {
+        } else if is_one_in(2) {
             add(&file, term::DCTERMS_LICENSE, iri("https://data.example/terms"), &["licensed"]);
         }
     }
 
-    if !every(4) {
+    if !is_one_in(4) {
         add(
-            &own,
+            &dataset,
             term::DCTERMS_ACCRUAL_PERIODICITY,
             iri(&format!("{AUTHORITY}/frequency/MONTHLY")),
             &["scheduled"],
         );
-        let (age, counted) = if every(7) { (50, None) } else { (40, Some("fresh")) };
+        let (age, counted) = if is_one_in(7) { (50, None) } else { (40, Some("fresh")) };
         add(
-            &own,
+            &dataset,
             term::DCTERMS_MODIFIED,
             Object::typed(today.before(age).to_string(), "http://www.w3.org/2001/XMLSchema#date"),
             counted.as_slice(),
@@ -257,12 +268,12 @@ fn dataset(
     }
 
     if let Some((name, code)) = CATEGORIES.get(number % 23) {
-        add(&own, CATEGORY, iri(&format!("http://data.europa.eu/bna/{code}")), &[name]);
-        add(&own, LEGISLATION, iri(REGULATION), &["high_value"]);
+        add(&dataset, CATEGORY, iri(&format!("http://data.europa.eu/bna/{code}")), &[name]);
+        add(&dataset, LEGISLATION, iri(REGULATION), &["high_value"]);
     }
 
     if figures.contains(&"open") && figures.contains(&"machine_readable") {
         figures.push("open_and_machine_readable");
     }
-    Ok((Statement::describe(RecordKind::Dataset, &Description::new(&own, triples)?), figures))
+    Ok((Statement::describe(RecordKind::Dataset, &Description::new(&dataset, triples)?), figures))
 }

@@ -22,17 +22,23 @@ const LEDGERS: [(&str, Generator); 2] =
     [("plain", ledger::write), ("varied", ledger::write_varied)];
 
 /// Returns the ten largest sums by two columns, among the first accounts.
-fn grouped(source: &str, [one, other]: [&str; 2], accounts: u64, number: u64) -> Query {
-    let least = amount(1 + number);
-    let account = 4_000 + 7 * accounts;
+fn grouped(
+    source: &str,
+    [first_column, second_column]: [&str; 2],
+    accounts: u64,
+    number: u64,
+) -> Query {
+    let amount_min = amount(1 + number);
+    let account_end = 4_000 + 7 * accounts;
     Query {
         parameters: format!(
-            "{one}__groupby&{other}__groupby&belopp__sum&belopp__greater={least}&konto_nr__lt={account}\
-             &_sort_desc=belopp__sum&_limit=10"
+            "{first_column}__groupby&{second_column}__groupby&belopp__sum&belopp__greater={amount_min}\
+             &konto_nr__lt={account_end}&_sort_desc=belopp__sum&_limit=10"
         ),
         statements: vec![format!(
-            "SELECT count(*) OVER (), {one}, {other}, sum(belopp) FROM {source} WHERE belopp >= {least} \
-             AND konto_nr < {account} GROUP BY 2, 3 ORDER BY 4 DESC LIMIT 10"
+            "SELECT count(*) OVER (), {first_column}, {second_column}, sum(belopp) FROM {source} \
+             WHERE belopp >= {amount_min} AND konto_nr < {account_end} \
+             GROUP BY 2, 3 ORDER BY 4 DESC LIMIT 10"
         )],
     }
 }
@@ -51,12 +57,16 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
                 (
                     "grouping by two columns",
                     1.0,
-                    run.query(|source, n| grouped(source, ["leverantor", "forvaltning"], 300, n))?,
+                    run.query(|source, number| {
+                        grouped(source, ["leverantor", "forvaltning"], 300, number)
+                    })?,
                 ),
                 (
                     "grouping into 175,000 groups",
                     1.0,
-                    run.query(|source, n| grouped(source, ["konto_nr", "avtal"], 219, n))?,
+                    run.query(|source, number| {
+                        grouped(source, ["konto_nr", "avtal"], 219, number)
+                    })?,
                 ),
                 ("CSV download", 1.5, run.download("csv", "FORMAT csv")?),
                 (
@@ -64,17 +74,19 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
                     1.5,
                     run.download("parquet", "FORMAT parquet, COMPRESSION zstd")?,
                 ),
-                ("twelve questions in SQL", 2.0, run.questions()?),
+                ("twelve questions in SQL", 2.0, run.time_questions()?),
             ] {
-                tasks.entry(task).or_insert((target, Vec::new())).1.push(times);
+                let (_, repeats) = tasks.entry(task).or_insert((target, Vec::new()));
+                repeats.push(times);
             }
         }
 
         for (task, (target, times)) in tasks {
             let what = format!("{task}, {shape}: CPU time / DuckDB's");
-            let ratios = times.iter().map(|it| it.dela / it.duckdb);
-            let note =
-                times.last().map(|it| format!("{:.0} ms against {:.0} ms", it.dela, it.duckdb));
+            let ratios = times.iter().map(|repeat| repeat.dela / repeat.duckdb);
+            let note = times
+                .last()
+                .map(|repeat| format!("{:.0} ms against {:.0} ms", repeat.dela, repeat.duckdb));
             rows.push(
                 Row::new(NAME, what, Unit::Ratio, ratios.collect())
                     .at_most(target)
@@ -90,7 +102,7 @@ impl Run {
     fn download(&mut self, format: &str, options: &str) -> anyhow::Result<Times> {
         let parameters = format!("_format={format}&_limit={}", self.rows);
         let path = self.node.scratch("download");
-        let cost = self.node.cost(|_| {
+        let cost = self.node.mean_cpu_time(|_| {
             Ok(io::copy(&mut self.client.download(&self.dataset, &parameters)?, &mut io::sink())
                 .map(drop)?)
         })?;
@@ -109,13 +121,16 @@ impl Run {
     }
 
     /// Returns the geometric means of the times of the questions.
-    fn questions(&mut self) -> anyhow::Result<Times> {
-        let population = ledger::BUYERS
-            .iter()
-            .zip(0..)
-            .map(|(name, at)| format!("{};{name};2025;{}", 9_999 - at, 9_400 + 2_700 * at));
-        let suppliers = (0..ledger::SUPPLIERS).map(|at| {
-            format!("{};{}", ledger::supplier_id(at), if at % 7 == 0 { "Konsult" } else { "Bygg" })
+    fn time_questions(&mut self) -> anyhow::Result<Times> {
+        let population = ledger::BUYERS.iter().zip(0..).map(|(name, index)| {
+            format!("{};{name};2025;{}", 9_999 - index, 9_400 + 2_700 * index)
+        });
+        let suppliers = (0..ledger::SUPPLIERS).map(|index| {
+            format!(
+                "{};{}",
+                ledger::supplier_id(index),
+                if index % 7 == 0 { "Konsult" } else { "Bygg" }
+            )
         });
         let tables = [
             format!("ledger.dataset={}", self.dataset),
@@ -128,17 +143,17 @@ impl Run {
         ]
         .join("&");
 
-        let mut all = Vec::new();
+        let mut question_times = Vec::new();
         for sql in QUESTIONS.lines().filter(|line| !line.starts_with("--")) {
             let mut duckdb = 0.0;
-            let cost = self.node.cost(|_| {
+            let cost = self.node.mean_cpu_time(|_| {
                 let ours: Value = serde_json::from_slice(
                     &self.client.body("/api/v1/sql", &format!("{tables}&sql={sql}"))?,
                 )?;
                 let (theirs, milliseconds) = self.duckdb.rows(sql)?;
                 duckdb += milliseconds;
                 ensure!(
-                    agree(&ours["rows"], &theirs),
+                    have_equal_cells(&ours["rows"], &theirs),
                     "the node and DuckDB disagree about {sql}: {:.500}",
                     ours["rows"].to_string()
                 );
@@ -150,22 +165,29 @@ impl Run {
                 "{NAME}: {:.0} ms against {:.0} ms for {sql:.60}",
                 times.dela, times.duckdb
             ));
-            all.push(times);
+            question_times.push(times);
         }
 
-        let mean = |time: fn(&Times) -> f64| {
-            (all.iter().map(|it| time(it).ln()).sum::<f64>() / figure(all.len() as u64)).exp()
+        let geometric_mean = |time: fn(&Times) -> f64| {
+            (question_times.iter().map(|times| time(times).ln()).sum::<f64>()
+                / figure(question_times.len() as u64))
+            .exp()
         };
-        Ok(Times { dela: mean(|it| it.dela), duckdb: mean(|it| it.duckdb) })
+        Ok(Times {
+            dela: geometric_mean(|times| times.dela),
+            duckdb: geometric_mean(|times| times.duckdb),
+        })
     }
 }
 
-fn agree(ours: &Value, theirs: &[Vec<String>]) -> bool {
+fn have_equal_cells(ours: &Value, theirs: &[Vec<String>]) -> bool {
     let cells: Vec<&Value> =
         ours.as_array().into_iter().flatten().filter_map(Value::as_array).flatten().collect();
-    let is_equal = |(one, other): (&&Value, &String)| match one.as_f64() {
-        Some(number) => other.parse().is_ok_and(|other: f64| (number - other).abs() < 1e-6),
-        None => one.as_str().unwrap_or_default() == other,
+    let is_equal = |(our_cell, their_cell): (&&Value, &String)| match our_cell.as_f64() {
+        Some(number) => {
+            their_cell.parse().is_ok_and(|their_cell: f64| (number - their_cell).abs() < 1e-6)
+        }
+        None => our_cell.as_str().unwrap_or_default() == their_cell,
     };
     cells.len() == theirs.iter().flatten().count()
         && cells.iter().zip(theirs.iter().flatten()).all(is_equal)

@@ -15,8 +15,8 @@ use serde_json::{Value, json};
 
 use super::node::{Client, Node, Page, rows_path};
 use super::visitors::ADDED_MEMORY_MAX;
-use super::{amount, difference, ledger};
-use crate::bench::table::{Row, Unit, figure, quantile};
+use super::{amount, describe_difference, ledger};
+use crate::bench::table::{MEDIAN, Row, Unit, figure, quantile};
 use crate::bench::{Settings, progress};
 
 /// The name of this benchmark.
@@ -108,51 +108,30 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     progress(&format!("{NAME}: sharing {count} ledgers of {rows_each} rows ..."));
     let mut run = Run::start(settings)?;
     let (idle, _) = run.node.memory()?;
-    let shared = run.node.data_bytes()?;
+    let bytes_before_build = run.node.data_bytes()?;
 
     progress(&format!("{NAME}: building the combined table ..."));
-    let first = run.combined.wait_for_rows(Instant::now(), "_limit=1")?;
+    let first_build_seconds = run.combined.wait_for_rows(Instant::now(), "_limit=1")?;
     let what = format!("first build, {count} files of {rows_each} rows");
-    let mut rows = vec![Row::new(NAME, what, Unit::Seconds, vec![first])];
-    let disk = vec![figure(run.node.data_bytes()?.saturating_sub(shared)) / 1e6];
+    let mut rows = vec![Row::new(NAME, what, Unit::Seconds, vec![first_build_seconds])];
+    let disk = vec![figure(run.node.data_bytes()?.saturating_sub(bytes_before_build)) / 1e6];
     rows.push(
-        Row::new(NAME, "disk space", Unit::Megabytes, disk)
-            .note(format!("beside {} MB of files and their tables", shared / 1_000_000)),
+        Row::new(NAME, "disk space", Unit::Megabytes, disk).note(format!(
+            "beside {} MB of files and their tables",
+            bytes_before_build / 1_000_000
+        )),
     );
 
     progress(&format!("{NAME}: querying ..."));
     for (task, kind) in QUERIES {
-        let Some(single) = &run.single else {
-            let response = run.combined.time(&run.node, "source_publisher", kind, 0)?.0.response;
-            rows.push(Row::new(
-                NAME,
-                format!("{task}: response time"),
-                Unit::Milliseconds,
-                vec![response],
-            ));
-            continue;
-        };
-        let mut repeats = Vec::new();
-        for repeat in (0..).take(settings.repeats) {
-            repeats.push(run.combined.compare(&run.node, single, kind, repeat * 100_000)?);
-        }
-        let row = |what: &str, unit: Unit, value: fn(&[Times; 2]) -> f64| {
-            Row::new(NAME, format!("{task}: {what}"), unit, repeats.iter().map(value).collect())
-        };
-        rows.extend([
-            row("CPU time / one table's", Unit::Ratio, |[it, one]| it.processor / one.processor)
-                .at_most(COST_MAX),
-            row("response time / one table's", Unit::Ratio, |[it, one]| it.response / one.response)
-                .at_most(COST_MAX),
-            row("response time", Unit::Milliseconds, |[it, _]| it.response),
-            row("one table's response time", Unit::Milliseconds, |[_, one]| one.response),
-        ]);
+        rows.extend(run.time_query(task, kind, settings.repeats)?);
     }
 
     let sql = format!(
         "ledger.specification={IRI}&sql=SELECT source_publisher, sum(belopp) FROM ledger GROUP BY 1"
     );
-    let cost = run.node.cost(|_| run.combined.client.body("/api/v1/sql", &sql).map(drop))?;
+    let cost =
+        run.node.mean_cpu_time(|_| run.combined.client.body("/api/v1/sql", &sql).map(drop))?;
     rows.push(Row::new(
         NAME,
         "sum by municipality in SQL: CPU time",
@@ -201,6 +180,43 @@ impl Run {
         Ok(Self { node, combined, single, datasets, rows_each })
     }
 
+    /// Times one kind of query on the combined table, beside the single table if there is one.
+    fn time_query(
+        &self,
+        task: &str,
+        kind: QueryKind,
+        repeat_count: usize,
+    ) -> anyhow::Result<Vec<Row>> {
+        let Some(single) = &self.single else {
+            let response = self.combined.time(&self.node, "source_publisher", kind, 0)?.0.response;
+            return Ok(vec![Row::new(
+                NAME,
+                format!("{task}: response time"),
+                Unit::Milliseconds,
+                vec![response],
+            )]);
+        };
+        let mut repeats = Vec::new();
+        for repeat in (0..).take(repeat_count) {
+            repeats.push(self.combined.compare(&self.node, single, kind, repeat * 100_000)?);
+        }
+        let row = |what: &str, unit: Unit, value: fn(&[Times; 2]) -> f64| {
+            Row::new(NAME, format!("{task}: {what}"), unit, repeats.iter().map(value).collect())
+        };
+        Ok(vec![
+            row("CPU time / one table's", Unit::Ratio, |[combined, single]| {
+                combined.processor / single.processor
+            })
+            .at_most(COST_MAX),
+            row("response time / one table's", Unit::Ratio, |[combined, single]| {
+                combined.response / single.response
+            })
+            .at_most(COST_MAX),
+            row("response time", Unit::Milliseconds, |[combined, _]| combined.response),
+            row("one table's response time", Unit::Milliseconds, |[_, single]| single.response),
+        ])
+    }
+
     /// Shares an edition of the first ledger with one more row than before. Returns the seconds from
     /// the start of the upload until that row is served.
     fn update(&mut self, edition: u64) -> anyhow::Result<f64> {
@@ -236,10 +252,11 @@ impl Queried {
             if let Some(body) = self.client.get(&self.path, parameters)? {
                 let body: Value = serde_json::from_reader(std::io::BufReader::new(body))?;
                 let missing = body["missing"].as_array().map_or(&[][..], Vec::as_slice);
-                let failed = missing.iter().find(|it| it["reason"] != "pending");
+                let failed = missing.iter().find(|file| file["reason"] != "pending");
                 ensure!(failed.is_none(), "a file is not in the combined table: {failed:?}");
                 total = body["total"].as_u64();
-                if total == Some(self.rows) && body["partial"] == false && body["as_of"].is_null() {
+                let is_complete_and_current = body["partial"] == false && body["as_of"].is_null();
+                if total == Some(self.rows) && is_complete_and_current {
                     return Ok(begun.elapsed().as_secs_f64());
                 }
             }
@@ -263,7 +280,11 @@ impl Queried {
         let (combined, ours) = self.time(node, "source_publisher", kind, first)?;
         let (single, theirs) = single.time(node, "kopare", kind, first)?;
         for (ours, theirs) in ours.iter().zip(&theirs) {
-            ensure!(ours == theirs, "the two tables disagree: {}", difference(ours, theirs));
+            ensure!(
+                ours == theirs,
+                "the two tables disagree: {}",
+                describe_difference(ours, theirs)
+            );
         }
         Ok([combined, single])
     }
@@ -272,23 +293,23 @@ impl Queried {
         &self,
         node: &Node,
         municipality: &'static str,
-        kind: QueryKind,
-        first: u64,
+        make_query: QueryKind,
+        first_number: u64,
     ) -> anyhow::Result<(Times, Vec<Page>)> {
         let mut pages = Vec::new();
-        let mut responses = Vec::new();
+        let mut response_times = Vec::new();
         let mut query = |number: u64| {
-            let Query { parameters, columns } = kind(municipality, first + number);
+            let Query { parameters, columns } = make_query(municipality, first_number + number);
             let begun = Instant::now();
             let body = self.client.body(&self.path, &parameters)?;
-            responses.push(begun.elapsed().as_secs_f64() * 1_000.0);
+            response_times.push(begun.elapsed().as_secs_f64() * 1_000.0);
             pages.push(Page::parse(&body, Some(&columns)).context(parameters)?);
             anyhow::Ok(())
         };
         // The first query opens the table, and is not timed.
         query(0)?;
-        let cost = node.cost(|number| query(number + 1))?;
-        let response = quantile(responses.get_mut(1..).unwrap_or_default(), 500);
+        let cost = node.mean_cpu_time(|number| query(number + 1))?;
+        let response = quantile(response_times.get_mut(1..).unwrap_or_default(), MEDIAN);
         Ok((Times { processor: cost.milliseconds, response }, pages))
     }
 }

@@ -45,13 +45,14 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     ];
     progress(&format!("{NAME}: loading figures of {size} rows ..."));
     let mut rows = if settings.quick {
-        load(&node, &figures, 3, 2)?
+        run_crowd(&node, &figures, 3, 2)?
     } else {
-        load(&node, &figures, READERS, ROUNDS)?
+        run_crowd(&node, &figures, READERS, ROUNDS)?
     };
 
     let client = node.client(1);
-    let cost = |path: &str, parameters| node.cost(|_| client.body(path, parameters).map(drop));
+    let cost =
+        |path: &str, parameters| node.mean_cpu_time(|_| client.body(path, parameters).map(drop));
     for (name, (path, parameters)) in
         ["embed of a ledger", "its PNG", "embed of a time series"].into_iter().zip(&figures)
     {
@@ -66,7 +67,7 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     Ok(rows)
 }
 
-fn load(
+fn run_crowd(
     node: &Node,
     figures: &[Target],
     readers: usize,
@@ -78,22 +79,25 @@ fn load(
     let begun = Instant::now();
     thread::scope(|scope| {
         let searching = scope.spawn(|| search(&searcher, &is_done));
-        let harvesting = scope.spawn(|| repeat(&harvester, exports.iter().cycle().take(rounds)));
-        let start = |number| {
+        let harvesting =
+            scope.spawn(|| request_at_fixed_rate(&harvester, exports.iter().cycle().take(rounds)));
+        let spawn_reader = |number| {
             let client = node.client(number);
-            scope.spawn(move || repeat(&client, figures.iter().cycle().skip(number).take(rounds)))
+            scope.spawn(move || {
+                request_at_fixed_rate(&client, figures.iter().cycle().skip(number).take(rounds))
+            })
         };
-        let threads: Vec<_> = (0..readers).map(start).collect();
+        let threads: Vec<_> = (0..readers).map(spawn_reader).collect();
         let results: Vec<_> = threads.into_iter().map(join).collect();
         is_done.store(true, Ordering::Relaxed);
 
-        let mut all = Responses::default();
+        let mut figure_responses = Responses::default();
         for result in results {
-            all.add(result?);
+            figure_responses.add(result?);
         }
-        let rate = figure(all.times.len()) / begun.elapsed().as_secs_f64();
+        let rate = figure(figure_responses.times.len()) / begun.elapsed().as_secs_f64();
         let mut rows = vec![Row::new(NAME, "figures a second", Unit::Count, vec![rate])];
-        rows.extend(all.rows(NAME, "figures"));
+        rows.extend(figure_responses.rows(NAME, "figures"));
         rows.extend(join(harvesting)?.rows(NAME, "exports"));
         rows.extend(join(searching)?.rows(NAME, "searches"));
         Ok(rows)
@@ -101,7 +105,7 @@ fn load(
 }
 
 /// Sends requests at a fixed rate. After a slow response, the next ones catch up.
-fn repeat<'a>(
+fn request_at_fixed_rate<'a>(
     client: &Client,
     targets: impl Iterator<Item = &'a Target>,
 ) -> anyhow::Result<Responses> {

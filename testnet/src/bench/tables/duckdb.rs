@@ -35,7 +35,7 @@ struct Reply {
 impl DuckDb {
     /// Starts DuckDB with a Python interpreter that has the package.
     pub(super) fn start(python: &Path) -> anyhow::Result<Self> {
-        let missing = |error: anyhow::Error| {
+        let with_hint = |error: anyhow::Error| {
             let python = python.display();
             anyhow!("the tables benchmark could not start DuckDB with {python}: {error}\n{HINT}")
         };
@@ -44,10 +44,10 @@ impl DuckDb {
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()
-            .map_err(|error| missing(error.into()))?;
+            .map_err(|error| with_hint(error.into()))?;
         let output = BufReader::new(process.stdout.take().context("Python has no stdout")?);
         let mut duckdb = Self { process, output, version: String::new() };
-        duckdb.version = duckdb.read_line().map_err(missing)?;
+        duckdb.version = duckdb.read_line().map_err(with_hint)?;
         Ok(duckdb)
     }
 
@@ -67,7 +67,8 @@ impl DuckDb {
         let total = results.iter().flatten().flatten().next();
         let total = total.context("DuckDB found no rows")?.parse()?;
         let mut rows = results.pop().unwrap_or_default();
-        if results.is_empty() {
+        let is_total_in_first_column = results.is_empty();
+        if is_total_in_first_column {
             rows = rows.into_iter().map(|row| row.into_iter().skip(1).collect()).collect();
         }
         Ok((Page { total, rows }, milliseconds))

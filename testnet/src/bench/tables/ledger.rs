@@ -76,14 +76,14 @@ pub(super) fn write_varied(path: &Path, rows: u64, seed: u64) -> io::Result<()> 
         let supplier = (chance.below(1 << 24).pow(2) * SUPPLIERS) >> 48;
         let [buyer, hundredths, day, contract] =
             [3, 5_000_000, 672, 1_000].map(|bound| chance.below(bound));
-        let at = |number: u64| usize::try_from(number).unwrap_or_default();
-        let text = [(); 5].map(|()| words[at(chance.below(words.len() as u64))]).join(" ");
+        let to_index = |number: u64| usize::try_from(number).unwrap_or_default();
+        let text = [(); 5].map(|()| words[to_index(chance.below(words.len() as u64))]).join(" ");
         writeln!(
             file,
             "{};{};V{};Leverantör {supplier} i Provby AB;{};{};{text} {};{}.{:02};{}-{:02}-{:02};\
              Förvaltning {};F-{:X};R;{};{};{}",
             organisation_number(299_999_999 - buyer),
-            BUYERS[at(buyer)],
+            BUYERS[to_index(buyer)],
             chance.below(100_000_000),
             supplier_id(supplier),
             4_000 + chance.below(300) * 7,

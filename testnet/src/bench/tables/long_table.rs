@@ -48,26 +48,22 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
 
     table.grow_to(MONTHS - 12)?;
     let (last_year, _) = table.checked_sum()?;
-    let citation = last_year["citation_url"].as_str().context("the sum has no citation")?;
-    let (_, citation) = citation.split_once('?').context("the citation has no parameters")?;
-    let cited: Vec<&str> =
-        citation.split('&').filter(|pair| !pair.starts_with("belopp__sum")).collect();
-    let cited = format!("{}&belopp__sum=", cited.join("&"));
+    let cited = cited_sum_parameters(&last_year)?;
     table.grow_to(MONTHS)?;
     table.checked_sum()?;
 
     let started = Instant::now();
-    let reopened = table.wait_for(&cited)?;
+    let reopened = table.query_when_built(&cited)?;
     let first_citation = started.elapsed().as_secs_f64();
-    ensure!(amount(&reopened)? == amount(&last_year)?, "the citation gives another sum");
+    ensure!(sum_in(&reopened)? == sum_in(&last_year)?, "the citation gives another sum");
 
-    let mut sums = Vec::new();
-    let mut citations = Vec::new();
-    let mut asked = 0;
+    let mut sum_times = Vec::new();
+    let mut citation_ratios = Vec::new();
+    let mut queries_sent = 0;
     for _ in 0..settings.repeats {
-        let sum = table.cost(SUM, &mut asked)?;
-        citations.push(table.cost(&cited, &mut asked)? / sum);
-        sums.push(sum);
+        let sum = table.cost(SUM, &mut queries_sent)?;
+        citation_ratios.push(table.cost(&cited, &mut queries_sent)? / sum);
+        sum_times.push(sum);
     }
 
     let mut waits = Vec::new();
@@ -75,20 +71,20 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     for _ in 0..settings.repeats {
         table.grow_to(table.months + 1)?;
         let started = Instant::now();
-        table.wait_for(SUM)?;
+        table.query_when_built(SUM)?;
         let wait = started.elapsed().as_secs_f64();
-        let (_, duckdb) = table.checked_sum()?;
+        let (_, duckdb_ms) = table.checked_sum()?;
         waits.push(wait);
-        wait_ratios.push(wait * 1_000.0 / duckdb);
+        wait_ratios.push(wait * 1_000.0 / duckdb_ms);
     }
 
     let row = |what: &str, unit, values: Vec<f64>| {
         Row::new(NAME, format!("{rows} rows in {MONTHS} files, {what}"), unit, values)
     };
     Ok(vec![
-        row("sum: CPU time", Unit::Milliseconds, sums),
+        row("sum: CPU time", Unit::Milliseconds, sum_times),
         row("first citation of last year: time", Unit::Seconds, vec![first_citation]),
-        row("repeated citation: CPU time / today's sum", Unit::Ratio, citations).at_most(1.0),
+        row("repeated citation: CPU time / today's sum", Unit::Ratio, citation_ratios).at_most(1.0),
         row("new month until it is in a sum: time", Unit::Seconds, waits),
         row("new month until it is in a sum: time / DuckDB's read", Unit::Ratio, wait_ratios)
             .at_most(1.0),
@@ -124,7 +120,7 @@ impl LongTable {
     }
 
     /// Repeats a query until the node has built its table.
-    fn wait_for(&self, parameters: &str) -> anyhow::Result<Value> {
+    fn query_when_built(&self, parameters: &str) -> anyhow::Result<Value> {
         let started = Instant::now();
         loop {
             if let Some(mut body) = self.client.get(&rows_path(&self.dataset), parameters)? {
@@ -139,29 +135,38 @@ impl LongTable {
 
     /// Returns the response with the sum of all months, and DuckDB's CPU time to read and sum them.
     fn checked_sum(&mut self) -> anyhow::Result<(Value, f64)> {
-        let response = self.wait_for(SUM)?;
+        let response = self.query_when_built(SUM)?;
         let files = literal(&self.node.scratch("months").join("*.csv"));
         let load = format!("CREATE OR REPLACE TABLE ledger AS FROM read_csv({files})");
         let reading = self.duckdb.execute(&load)?;
         let (rows, _) = self.duckdb.rows("SELECT sum(belopp::DECIMAL(18, 2)) FROM ledger")?;
 
         let expected: f64 = rows.concat().concat().parse()?;
-        let found: f64 = amount(&response)?.parse()?;
+        let found: f64 = sum_in(&response)?.parse()?;
         ensure!((found - expected).abs() < 0.01, "the sum is {found}, and DuckDB's is {expected}");
         Ok((response, reading))
     }
 
     /// Returns the CPU time of a sum in milliseconds. Each has another filter, so no cache answers it.
-    fn cost(&self, parameters: &str, asked: &mut u64) -> anyhow::Result<f64> {
-        let cost = self.node.cost(|_| {
-            *asked += 1;
-            self.wait_for(&format!("{parameters}&belopp__gt={asked}")).map(drop)
+    fn cost(&self, parameters: &str, queries_sent: &mut u64) -> anyhow::Result<f64> {
+        let cost = self.node.mean_cpu_time(|_| {
+            *queries_sent += 1;
+            self.query_when_built(&format!("{parameters}&belopp__gt={queries_sent}")).map(drop)
         });
         Ok(cost?.milliseconds)
     }
 }
 
-fn amount(response: &Value) -> anyhow::Result<String> {
+/// Returns the parameters that repeat a sum on the edition that its response cites.
+fn cited_sum_parameters(response: &Value) -> anyhow::Result<String> {
+    let url = response["citation_url"].as_str().context("the sum has no citation")?;
+    let (_, parameters) = url.split_once('?').context("the citation has no parameters")?;
+    let others: Vec<&str> =
+        parameters.split('&').filter(|pair| !pair.starts_with("belopp__sum")).collect();
+    Ok(format!("{}&belopp__sum=", others.join("&")))
+}
+
+fn sum_in(response: &Value) -> anyhow::Result<String> {
     let sum = response["rows"][0]["belopp__sum"].as_f64().context("the response has no sum")?;
     Ok(format!("{sum:.2}"))
 }

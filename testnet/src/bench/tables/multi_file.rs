@@ -30,7 +30,7 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     progress(&format!("{NAME}: {rows} rows in {PARTS} files ..."));
     let node = Node::start(settings)?;
     let client = node.client(1);
-    let datasets = share(&node, rows)?;
+    let datasets = share_whole_and_parts(&node, rows)?;
 
     let mut results = Vec::new();
     for (task, query, column) in QUERIES {
@@ -46,16 +46,19 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
             "the {task} of the parts differs from the whole"
         );
 
-        let mut asked = [0, 0];
+        let cpu_time = |dataset: &str, queries_sent: &mut u64| {
+            node.mean_cpu_time(|_| {
+                *queries_sent += 1;
+                amounts(dataset, *queries_sent).map(drop)
+            })
+        };
+        let mut sent_to_whole = 0;
+        let mut sent_to_parts = 0;
         let mut ratios = Vec::new();
         for _ in 0..settings.repeats {
-            let mut cost = |side: usize| {
-                node.cost(|_| {
-                    asked[side] += 1;
-                    amounts(&datasets[side], asked[side]).map(drop)
-                })
-            };
-            ratios.push(cost(1)?.milliseconds / cost(0)?.milliseconds);
+            let parts_cost = cpu_time(parts, &mut sent_to_parts)?;
+            let whole_cost = cpu_time(whole, &mut sent_to_whole)?;
+            ratios.push(parts_cost.milliseconds / whole_cost.milliseconds);
         }
         let what = format!("{task}, {rows} rows: CPU time of {PARTS} files / one file's");
         results.push(Row::new(NAME, what, Unit::Ratio, ratios).at_most(RATIO_MAX));
@@ -64,7 +67,7 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
 }
 
 /// Shares a ledger as one file and in parts, and returns the two datasets.
-fn share(node: &Node, rows: u64) -> anyhow::Result<[String; 2]> {
+fn share_whole_and_parts(node: &Node, rows: u64) -> anyhow::Result<[String; 2]> {
     let path = node.scratch("ledger.csv");
     ledger::write(&path, rows, 0)?;
     let whole = node.share(&path, rows)?;
@@ -75,8 +78,8 @@ fn share(node: &Node, rows: u64) -> anyhow::Result<[String; 2]> {
     let parts = node.describe(rows)?;
     node.join_files(&parts)?;
     for part in 0..PARTS {
-        let own = &lines[part * lines.len() / PARTS..(part + 1) * lines.len() / PARTS];
-        fs::write(&path, format!("{header}\n{}\n", own.join("\n")))?;
+        let part_lines = &lines[part * lines.len() / PARTS..(part + 1) * lines.len() / PARTS];
+        fs::write(&path, format!("{header}\n{}\n", part_lines.join("\n")))?;
         node.put_as(&parts, &format!("part-{part:02}.csv"), &path)?;
         // The table grows as it would in use, so that the last request need not wait for all files.
         node.client(1).page(&parts, "_limit=1")?;

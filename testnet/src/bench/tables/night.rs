@@ -17,7 +17,7 @@ use self::nation::{Nation, WHOLE};
 use super::combined::QUERIES;
 use super::node::Client;
 use super::visitors::{Responses, join};
-use crate::bench::table::{Row, Unit, figure, quantile};
+use crate::bench::table::{P95, Row, Unit, figure, quantile};
 use crate::bench::{Settings, progress};
 
 /// The name of this benchmark.
@@ -48,67 +48,71 @@ struct Visits {
 
 /// Runs the benchmark once.
 pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
-    let mut run = Nation::start(settings)?;
-    let (idle, _) = run.node.memory()?;
+    let mut nation = Nation::start(settings)?;
+    let (idle, _) = nation.node.memory()?;
 
     progress(&format!("{NAME}: building the combined table ..."));
-    let mut rows = run.build()?;
+    let mut rows = nation.build()?;
     progress(&format!("{NAME}: querying ..."));
-    rows.extend(run.time_sums(settings.repeats)?);
-    rows.extend(run.time_pages()?);
-    rows.extend(measure_night(&mut run, settings)?);
+    rows.extend(nation.time_sums(settings.repeats)?);
+    rows.extend(nation.time_pages()?);
+    rows.extend(measure_night(&mut nation, settings)?);
 
-    let (_, peak) = run.node.memory()?;
+    let (_, peak) = nation.node.memory()?;
     let memory = Row::new(NAME, "peak memory above idle", Unit::Megabytes, vec![peak - idle]);
     rows.push(memory.at_most(ADDED_MEMORY_MAX).note(format!("{idle:.1} MB when idle")));
     Ok(rows)
 }
 
-fn measure_night(run: &mut Nation, settings: &Settings) -> anyhow::Result<Vec<Row>> {
+fn measure_night(nation: &mut Nation, settings: &Settings) -> anyhow::Result<Vec<Row>> {
     // The queries with lower numbers have been asked, and their results are cached.
-    let queries = AtomicU64::new(20_000);
+    let next_query = AtomicU64::new(20_000);
 
     progress(&format!("{NAME}: visiting a quiet node ..."));
-    let mut quiet = visit_during(run, &queries, || {
+    let mut quiet = visit_during(nation, &next_query, || {
         thread::sleep(settings.night / 15);
         Ok(())
     })?;
 
     progress(&format!("{NAME}: publishing for {} s ...", settings.night.as_secs()));
-    let merges = |run: &Nation| -> anyhow::Result<[f64; 2]> {
+    let merge_totals = |nation: &Nation| -> anyhow::Result<[f64; 2]> {
         Ok([
-            run.node.metric("dela_combined_merges_total")?,
-            run.node.metric("dela_combined_merge_milliseconds_total")? / 1e3,
+            nation.node.metric("dela_combined_merges_total")?,
+            nation.node.metric("dela_combined_merge_milliseconds_total")? / 1e3,
         ])
     };
-    let before = merges(run)?;
+    let [merges_before, seconds_before] = merge_totals(nation)?;
     let begun = Instant::now();
-    let mut added = 0;
-    let mut night = visit_during(run, &queries, || {
-        added = publish_all(run, settings)?;
+    let mut added_rows = 0;
+    let mut night = visit_during(nation, &next_query, || {
+        added_rows = publish_all(nation, settings)?;
         Ok(())
     })?;
-    run.combined.rows += added;
-    let elapsed = run.combined.wait_for_rows(begun, WHOLE)?;
-    let after = merges(run)?;
-    let [count, seconds] = [after[0] - before[0], after[1] - before[1]];
+    nation.combined.rows += added_rows;
+    let elapsed = nation.combined.wait_for_rows(begun, WHOLE)?;
+    let [merges_after, seconds_after] = merge_totals(nation)?;
+    let merge_count = merges_after - merges_before;
+    let merge_seconds = seconds_after - seconds_before;
 
-    let [usual, busy] =
-        [&mut quiet, &mut night].map(|visits| quantile(&mut visits.responses.times, 950));
+    let [quiet_p95, night_p95] =
+        [&mut quiet, &mut night].map(|visits| quantile(&mut visits.responses.times, P95));
     let oldest = night.oldest.as_secs_f64();
     let row = |what: &str, unit, value| Row::new(NAME, what, unit, vec![value]);
     let mut rows = vec![
-        row("95th percentile / a quiet node's", Unit::Ratio, busy / usual)
+        row("95th percentile / a quiet node's", Unit::Ratio, night_p95 / quiet_p95)
             .at_most(SLOWDOWN_MAX)
-            .note(format!("{busy:.0} ms against {usual:.0} ms, on {} rows", run.combined.rows)),
-        row("time in merges, of one core", Unit::Percent, 100.0 * seconds / elapsed)
+            .note(format!(
+                "{night_p95:.0} ms against {quiet_p95:.0} ms, on {} rows",
+                nation.combined.rows
+            )),
+        row("time in merges, of one core", Unit::Percent, 100.0 * merge_seconds / elapsed)
             .at_most(MERGE_PERCENT_MAX)
-            .note(format!("{count} merges took {seconds:.0} s of {elapsed:.0} s")),
+            .note(format!("{merge_count} merges took {merge_seconds:.0} s of {elapsed:.0} s")),
         row("oldest answer", Unit::Seconds, oldest),
         row(
             "the same, projected to 150 million rows",
             Unit::Seconds,
-            oldest * PROJECTED_ROWS / figure(run.combined.rows),
+            oldest * PROJECTED_ROWS / figure(nation.combined.rows),
         ),
     ];
     rows.extend(night.responses.rows(NAME, "queries"));
@@ -116,12 +120,12 @@ fn measure_night(run: &mut Nation, settings: &Settings) -> anyhow::Result<Vec<Ro
 }
 
 /// Shares a longer edition for each publisher, at even intervals. Returns the added rows.
-fn publish_all(run: &Nation, settings: &Settings) -> anyhow::Result<u64> {
+fn publish_all(nation: &Nation, settings: &Settings) -> anyhow::Result<u64> {
     let interval = settings.night / u32::try_from(settings.municipalities)?;
     let mut next = Instant::now();
     let mut added = 0;
     for number in 0..usize::try_from(settings.municipalities)? {
-        added += run.extend(number)?;
+        added += nation.extend(number)?;
         next += interval;
         thread::sleep(next.saturating_duration_since(Instant::now()));
     }
@@ -129,12 +133,12 @@ fn publish_all(run: &Nation, settings: &Settings) -> anyhow::Result<u64> {
 }
 
 fn visit_during(
-    run: &Nation,
+    nation: &Nation,
     queries: &AtomicU64,
     work: impl FnOnce() -> anyhow::Result<()>,
 ) -> anyhow::Result<Visits> {
-    let client = run.node.client(2);
-    let path = &run.combined.path;
+    let client = nation.node.client(2);
+    let path = &nation.combined.path;
     let is_done = AtomicBool::new(false);
     thread::scope(|scope| {
         let visitor = scope.spawn(|| {

@@ -216,18 +216,19 @@ impl Node {
     }
 
     /// Calls a task with 0, 1, 2 and so on, until the node has used enough CPU time to measure.
-    pub(super) fn cost(
+    pub(super) fn mean_cpu_time(
         &self,
         mut task: impl FnMut(u64) -> anyhow::Result<()>,
     ) -> anyhow::Result<Cost> {
         let process = self.member().process_id().context("the node is not running")?;
-        let used = || processor::of_process(process).context("could not read the node's CPU time");
-        let before = used()?;
+        let cpu_time =
+            || processor::of_process(process).context("could not read the node's CPU time");
+        let before = cpu_time()?;
         let mut calls = 0;
         loop {
             task(calls)?;
             calls += 1;
-            let spent = used()?.saturating_sub(before);
+            let spent = cpu_time()?.saturating_sub(before);
             if spent >= self.measured_min {
                 let milliseconds = spent.as_secs_f64() * 1_000.0 / figure(calls);
                 return Ok(Cost { calls, milliseconds });
@@ -242,26 +243,31 @@ impl Node {
     }
 
     /// Runs a task, and returns the peak resident memory of the node and a worker together, in megabytes.
-    pub(super) fn with_workers<T>(
+    pub(super) fn with_peak_memory<T>(
         &self,
         task: impl FnOnce() -> anyhow::Result<T>,
     ) -> anyhow::Result<(T, f64)> {
         let node = self.member().process_id().context("the node is not running")?;
-        let (done, has_ended) = mpsc::channel::<()>();
+        let (keep_watching, stop_signal) = mpsc::channel::<()>();
         let watcher = std::thread::spawn(move || {
             let mut peak = 0;
-            while has_ended.recv_timeout(Duration::from_millis(20))
+            while stop_signal.recv_timeout(Duration::from_millis(20))
                 == Err(mpsc::RecvTimeoutError::Timeout)
             {
                 peak = processor::children(node)
                     .filter_map(crate::cluster::memory)
-                    .fold(peak, |peak, it| peak.max(it.1));
+                    .map(|(_, worker_peak)| worker_peak)
+                    .fold(peak, Ord::max);
             }
             peak
         });
         let result = task();
-        drop(done);
-        Ok((result?, self.memory()?.1 + figure(watcher.join().unwrap_or_default()) / 1e6))
+        drop(keep_watching);
+
+        let output = result?;
+        let (_, node_peak_mb) = self.memory()?;
+        let worker_peak_mb = figure(watcher.join().unwrap_or_default()) / 1e6;
+        Ok((output, node_peak_mb + worker_peak_mb))
     }
 
     /// Returns the disk space of the whole data folder.

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use flate2::Compression;
 use flate2::write::GzEncoder;
 
-use super::{Generator, Query, Run, SCALE, compare, ledger, time_series};
+use super::{Generator, Query, Run, SCALE, compare_with_duckdb, ledger, time_series};
 use crate::bench::table::{Row, Unit, figure};
 use crate::bench::{Settings, progress};
 
@@ -113,7 +113,7 @@ fn measure_file(settings: &Settings, sample: Sample, saving: Saving) -> anyhow::
         progress(&format!("{NAME}: {file}, repeat {repeat} ..."));
         let mut run = Run::start(settings, row_count)?;
         let (times, peak_mb) = run.read_saved(sample.write, saving)?;
-        compare(&run.client, &run.dataset, &mut run.duckdb, &total_amount())?;
+        compare_with_duckdb(&run.client, &run.dataset, &mut run.duckdb, &total_amount())?;
 
         let [file_mb, stored_mb] =
             [run.csv_bytes, run.stored_bytes].map(|bytes| figure(bytes) / 1e6);

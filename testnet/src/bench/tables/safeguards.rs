@@ -34,7 +34,7 @@ struct Times {
 pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>> {
     let rows = settings.table_rows * SCALE;
     let repeats: Vec<Times> =
-        (0..settings.repeats).map(|_| run(settings, rows)).collect::<Result<_, _>>()?;
+        (0..settings.repeats).map(|_| time_safeguards(settings, rows)).collect::<Result<_, _>>()?;
     let row = |what: &str, unit: Unit, value: fn(&Times) -> f64| {
         Row::new(NAME, format!("{rows} rows: {what}"), unit, repeats.iter().map(value).collect())
     };
@@ -60,16 +60,16 @@ fn rules() -> [Rule; 3] {
     ]
 }
 
-fn run(settings: &Settings, rows: u64) -> anyhow::Result<Times> {
+fn time_safeguards(settings: &Settings, rows: u64) -> anyhow::Result<Times> {
     let node = Node::start(settings)?;
     let path = node.scratch("ledger.csv");
     ledger::write(&path, rows, 0)?;
-    let upload = node.cost(|_| node.share(&path, rows).map(drop))?.milliseconds;
+    let upload = node.mean_cpu_time(|_| node.share(&path, rows).map(drop))?.milliseconds;
     // The largest supplier, with about one row in eighty, becomes a sole trader.
     let text =
         fs::read_to_string(&path)?.replace(&ledger::supplier_id(0).to_string(), "1212121212");
     fs::write(&path, &text)?;
-    let redacted_upload = node.cost(|_| {
+    let redacted_upload = node.mean_cpu_time(|_| {
         let dataset = node.describe(rows)?;
         node.redact(&dataset, &json!({"rules": rules()}))?;
         node.put(&dataset, &path)
@@ -78,7 +78,7 @@ fn run(settings: &Settings, rows: u64) -> anyhow::Result<Times> {
     let tables = dela_tables::read(text.as_bytes(), Hint::default())?;
     let mut task = Task::default();
     task.redaction.add(&rules()).map_err(|reason| anyhow!("{reason}"))?;
-    let rules = timed(|| {
+    let rules = cpu_milliseconds(|| {
         let report = redaction::check(&tables, &task).map_err(|reason| anyhow!("{reason}"))?;
         ensure!(report.rows.iter().flatten().all(|rows| *rows > 0), "a rule has selected no row");
         Ok(())
@@ -88,7 +88,7 @@ fn run(settings: &Settings, rows: u64) -> anyhow::Result<Times> {
         TableFile::open(Arc::<Vec<u8>>::clone(&bytes), 0..bytes.len() as u64)
     });
     let stored: Vec<TableFile> = stored.collect::<Result<_, _>>()?;
-    let contract = timed(|| {
+    let contract = cpu_milliseconds(|| {
         let profile = Profile::measure(&stored, &[], b"\n", 0)?;
         let mut contract = Contract::default();
         contract.learn(&profile, Approval::Reviewed);
@@ -98,8 +98,8 @@ fn run(settings: &Settings, rows: u64) -> anyhow::Result<Times> {
     Ok(Times { upload, redacted_upload: redacted_upload.milliseconds, contract, rules })
 }
 
-fn timed(work: impl FnOnce() -> anyhow::Result<()>) -> anyhow::Result<f64> {
+fn cpu_milliseconds(work: impl FnOnce() -> anyhow::Result<()>) -> anyhow::Result<f64> {
     let stopwatch = processor::Stopwatch::start();
     work()?;
-    Ok(stopwatch.stop().1.as_secs_f64() * 1_000.0)
+    Ok(stopwatch.cpu_time().as_secs_f64() * 1_000.0)
 }

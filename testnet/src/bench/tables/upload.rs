@@ -45,6 +45,7 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     let rounds: Vec<Vec<f64>> = rounds.collect::<Result<_, _>>()?;
 
     let what = format!("a new edition among {files} files");
+    // Each round has the time of this build first, and then that of `--binaries`.
     let times = rounds.iter().map(|round| round[0]).collect();
     let mut rows = vec![Row::new(NAME, format!("{what}: time"), Unit::Milliseconds, times)];
     if sides.len() > 1 {

@@ -12,7 +12,7 @@ use anyhow::{anyhow, ensure};
 
 use super::node::{Client, Node, TITLE, rows_path};
 use super::{SCALE, amount, ledger};
-use crate::bench::table::{Row, Unit, figure, quantile};
+use crate::bench::table::{MAXIMUM, MEDIAN, Row, Unit, figure, quantile};
 use crate::bench::{Settings, progress};
 
 /// The name of this benchmark.
@@ -62,18 +62,21 @@ impl Responses {
         parameters: &str,
     ) -> anyhow::Result<Option<Vec<u8>>> {
         let begun = Instant::now();
-        let mut bytes = Vec::new();
-        let read = client
-            .get(path, parameters)?
-            .map(|mut body| io::copy(&mut body, &mut bytes))
-            .transpose()?;
-        self.refused += u64::from(read.is_none());
+        let body = if let Some(mut reader) = client.get(path, parameters)? {
+            let mut bytes = Vec::new();
+            io::copy(&mut reader, &mut bytes)?;
+            Some(bytes)
+        } else {
+            self.refused += 1;
+            None
+        };
         self.times.push(begun.elapsed().as_secs_f64() * 1_000.0);
-        Ok(read.map(|_| bytes))
+        Ok(body)
     }
 
     pub(super) fn rows(mut self, name: &'static str, what: &str) -> [Row; 2] {
-        let [median, slowest] = [500, 1_000].map(|per_mille| quantile(&mut self.times, per_mille));
+        let [median, slowest] =
+            [MEDIAN, MAXIMUM].map(|per_mille| quantile(&mut self.times, per_mille));
         [
             Row::new(name, format!("{what} refused"), Unit::Count, vec![figure(self.refused)])
                 .at_most(0.0),
@@ -98,7 +101,7 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     node.restart()?;
     let (idle, _) = node.memory()?;
     progress(&format!("{NAME}: querying ..."));
-    let (queries, searches) = load(&node, &datasets, rows)?;
+    let (queries, searches) = run_clients(&node, &datasets, rows)?;
     let (_, peak) = node.memory()?;
     let memory = Row::new(NAME, "peak memory above idle", Unit::Megabytes, vec![peak - idle]);
     let note = format!(
@@ -113,17 +116,22 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
 
 /// Runs all clients until the downloads are complete and each visitor has sent every query.
 /// Returns the responses to the queries and to the searches.
-fn load(node: &Node, datasets: &[String], rows: u64) -> anyhow::Result<(Responses, Responses)> {
-    let downloaded = &AtomicBool::new(false);
-    let visited = &AtomicBool::new(false);
+fn run_clients(
+    node: &Node,
+    datasets: &[String],
+    rows: u64,
+) -> anyhow::Result<(Responses, Responses)> {
+    let downloads_done = &AtomicBool::new(false);
+    let visits_done = &AtomicBool::new(false);
     let mut clients = (1..=usize::from(u8::MAX)).map(|number| node.client(number));
     let searcher = node.client(0);
 
     thread::scope(|scope| {
-        let searching = scope.spawn(move || search(&searcher, visited));
+        let searching = scope.spawn(move || search(&searcher, visits_done));
         let mut visitors = Vec::new();
-        for (first, (dataset, client)) in datasets.iter().zip(&mut clients).enumerate() {
-            visitors.push(scope.spawn(move || visit(&client, dataset, first, downloaded)));
+        for (first_query, (dataset, client)) in datasets.iter().zip(&mut clients).enumerate() {
+            visitors
+                .push(scope.spawn(move || visit(&client, dataset, first_query, downloads_done)));
         }
         let mut downloaders = Vec::new();
         for ((queries, dataset), client) in DOWNLOADS.into_iter().zip(datasets).zip(&mut clients) {
@@ -134,9 +142,9 @@ fn load(node: &Node, datasets: &[String], rows: u64) -> anyhow::Result<(Response
 
         // Errors are returned only after every thread has been signalled to stop.
         let downloads: Vec<_> = downloaders.into_iter().map(join).collect();
-        downloaded.store(true, Ordering::Relaxed);
+        downloads_done.store(true, Ordering::Relaxed);
         let visits: Vec<_> = visitors.into_iter().map(join).collect();
-        visited.store(true, Ordering::Relaxed);
+        visits_done.store(true, Ordering::Relaxed);
         let searches = join(searching)?;
 
         downloads.into_iter().collect::<anyhow::Result<()>>()?;
@@ -165,8 +173,8 @@ fn visit(
             break;
         }
         for path in [rows_path(dataset), format!("/dataset/{dataset}/table")] {
-            let least = amount(u64::try_from(responses.times.len())?);
-            responses.request(client, &path, &format!("{query}&belopp__greater={least}"))?;
+            let amount_min = amount(u64::try_from(responses.times.len())?);
+            responses.request(client, &path, &format!("{query}&belopp__greater={amount_min}"))?;
         }
     }
     Ok(responses)

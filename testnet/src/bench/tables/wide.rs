@@ -40,7 +40,10 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     let rows = (settings.table_rows / LEDGER_ROWS_PER_ROW).max(ROWS_MIN);
     let mut repeats = Vec::new();
     for _ in 0..settings.repeats {
-        repeats.push((costs(settings, rows, COLUMNS)?, costs(settings, rows, COLUMNS * SCALE)?));
+        repeats.push((
+            time_tasks(settings, rows, COLUMNS)?,
+            time_tasks(settings, rows, COLUMNS * SCALE)?,
+        ));
     }
     let tasks = std::iter::once("reading the CSV file").chain(QUERIES.map(|(task, _)| task));
     let mut results = Vec::new();
@@ -60,12 +63,12 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
 }
 
 /// Returns the CPU time of sharing a table and of each query, in milliseconds.
-fn costs(settings: &Settings, rows: u64, columns: u64) -> anyhow::Result<Vec<f64>> {
+fn time_tasks(settings: &Settings, rows: u64, columns: u64) -> anyhow::Result<Vec<f64>> {
     let node = Node::start(settings)?;
     let client = node.client(1);
     let path = node.scratch("wide.csv");
     let mut dataset = String::new();
-    let reading = node.cost(|seed| {
+    let reading = node.mean_cpu_time(|seed| {
         write(&path, rows, columns, seed)?;
         dataset = node.share(&path, rows)?;
         Ok(())
@@ -75,7 +78,7 @@ fn costs(settings: &Settings, rows: u64, columns: u64) -> anyhow::Result<Vec<f64
         let run = |number| client.page(&dataset, &format!("{parameters}{}", amount(number)));
         // The first query opens the table, and is not timed.
         run(0)?;
-        times.push(node.cost(|number| run(number + 1).map(drop))?.milliseconds);
+        times.push(node.mean_cpu_time(|number| run(number + 1).map(drop))?.milliseconds);
     }
     Ok(times)
 }

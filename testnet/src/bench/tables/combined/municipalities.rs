@@ -28,38 +28,38 @@ pub(super) fn schema() -> Value {
 }
 
 /// Returns a municipality's name. Names are in the order of their numbers.
-pub(in crate::bench::tables) fn name(number: u64) -> String {
-    format!("Provby {number:04} kommun")
+pub(in crate::bench::tables) fn name(municipality: u64) -> String {
+    format!("Provby {municipality:04} kommun")
 }
 
 /// Writes a municipality's own file, and appends the same rows to the single table.
 pub(super) fn write(
     path: &Path,
-    number: u64,
+    municipality: u64,
     rows: u64,
-    single: &mut impl Write,
+    single_table: &mut impl Write,
 ) -> io::Result<()> {
-    ledger::write(path, rows, number)?;
-    restyle(path, number, |_, cells| writeln!(single, "{}", cells.join(";")))
+    ledger::write(path, rows, municipality)?;
+    restyle(path, municipality, |_, cells| writeln!(single_table, "{}", cells.join(";")))
 }
 
 /// Writes a municipality's file for one month, counted from January 2023. Appends the municipality
 /// and the amount of each row to the single table, and returns their sum in hundredths.
 pub(in crate::bench::tables) fn write_month(
     path: &Path,
-    number: u64,
+    municipality: u64,
     month: u64,
     rows: u64,
-    single: &mut impl Write,
+    single_table: &mut impl Write,
 ) -> io::Result<u64> {
-    ledger::write(path, rows, number * 1_000 + month)?;
+    ledger::write(path, rows, municipality * 1_000 + month)?;
     let mut sum = 0;
-    restyle(path, number, |row, cells| {
+    restyle(path, municipality, |row, cells| {
         let [_, buyer, voucher, _, _, _, _, amount, day, ..] = cells else { return Ok(()) };
         *voucher = format!("{voucher}M{month}");
         *day = format!("{}-{:02}-{:02}", 2023 + month / 12, month % 12 + 1, row * 28 / rows + 1);
         sum += amount.replace('.', "").parse::<u64>().map_err(io::Error::other)?;
-        writeln!(single, "{buyer};{amount}")
+        writeln!(single_table, "{buyer};{amount}")
     })?;
     Ok(sum)
 }
@@ -67,11 +67,13 @@ pub(in crate::bench::tables) fn write_month(
 /// Rewrites a plain ledger as a municipality's own. `visit` gets each row's number and plain cells.
 fn restyle(
     path: &Path,
-    number: u64,
+    municipality: u64,
     mut visit: impl FnMut(u64, &mut [String]) -> io::Result<()>,
 ) -> io::Result<()> {
     let plain = fs::read_to_string(path)?;
-    let style = number % 5;
+    // Style 0 is plain, 1 has upper-case names, 2 has aliases, 3 has commas and other dates, and 4
+    // has its columns reversed. Styles 1 and 2 also have decimal commas.
+    let style = municipality % 5;
 
     let mut header: Vec<String> = ledger::HEADER.split(';').map(str::to_owned).collect();
     for column in &mut header {
@@ -83,13 +85,13 @@ fn restyle(
         };
     }
 
-    let mut text = line(header, style, "Attest");
+    let mut text = format_line(header, style, "Attest");
     for (row, plain) in (0_u64..).zip(plain.lines().skip(1)) {
         let mut cells: Vec<String> = plain.split(';').map(str::to_owned).collect();
         if let [_, buyer, voucher, ..] = &mut cells[..] {
             // The vouchers of all municipalities interleave, as their amounts and invoices do.
-            *buyer = name(number);
-            *voucher = format!("V{}", 10_000_000 + row * 1_000 + number);
+            *buyer = name(municipality);
+            *voucher = format!("V{}", 10_000_000 + row * 1_000 + municipality);
         }
 
         visit(row, &mut cells)?;
@@ -100,14 +102,14 @@ fn restyle(
                 _ => {}
             }
         }
-        text.push_str(&line(cells, style, "ja"));
+        text.push_str(&format_line(cells, style, "ja"));
     }
 
     fs::write(path, text)
 }
 
 /// Joins cells in the manner of one style of file. The last style has a column of its own.
-fn line(mut cells: Vec<String>, style: u64, extra: &str) -> String {
+fn format_line(mut cells: Vec<String>, style: u64, extra: &str) -> String {
     if style == 4 {
         cells.reverse();
         cells.push(extra.to_owned());

@@ -9,7 +9,7 @@ use std::time::Instant;
 use anyhow::ensure;
 
 use super::NAME;
-use crate::bench::table::{Row, Unit, figure, quantile};
+use crate::bench::table::{MEDIAN, Row, Unit, figure, quantile};
 use crate::bench::tables::amount;
 use crate::bench::tables::combined::{
     COST_MAX, IRI, Queried, add_specification, municipalities, sum_by_municipality,
@@ -48,10 +48,10 @@ pub(super) struct Nation {
 impl Nation {
     /// Shares all files, and restarts the node so that its memory has nothing from the uploads.
     pub(super) fn start(settings: &Settings) -> anyhow::Result<Self> {
-        let Settings { municipalities: count, months, .. } = *settings;
+        let Settings { municipalities: municipality_count, months, .. } = *settings;
         let rows_a_month = settings.municipality_rows.div_ceil(months);
-        let rows = count * months * rows_a_month;
-        let tenth_count = count.div_ceil(10);
+        let rows = municipality_count * months * rows_a_month;
+        let tenth_count = municipality_count.div_ceil(10);
 
         let mut node = Node::start(settings)?;
         let specification = add_specification(&node, IRI)?;
@@ -62,9 +62,13 @@ impl Nation {
         writeln!(single, "kopare;belopp")?;
 
         let mut datasets = Vec::new();
-        for number in 0..count {
+        for number in 0..municipality_count {
             if number % tenth_count == 0 {
-                progress(&format!("{NAME}: {} of {} files ...", number * months, count * months));
+                progress(&format!(
+                    "{NAME}: {} of {} files ...",
+                    number * months,
+                    municipality_count * months
+                ));
             }
             let iris: &[&str] = if number < tenth_count { &[IRI, TENTH_IRI] } else { &[IRI] };
             let dataset = node.publish_for(&municipalities::name(number), iris)?;
@@ -99,26 +103,26 @@ impl Nation {
     pub(super) fn build(&self) -> anyhow::Result<Vec<Row>> {
         let build = |table: &Queried| {
             let begun = Instant::now();
-            let cost = self.node.cost(|_| table.wait_for_rows(begun, WHOLE).map(drop))?;
+            let cost = self.node.mean_cpu_time(|_| table.wait_for_rows(begun, WHOLE).map(drop))?;
             anyhow::Ok((cost.milliseconds * figure(cost.calls), begun.elapsed().as_secs_f64()))
         };
         let (tenth, _) = build(&self.tenth)?;
-        let (whole, seconds) = build(&self.combined)?;
+        let (whole_cpu_ms, seconds) = build(&self.combined)?;
 
         let sums = "source_publisher__groupby&belopp__sum&_limit=1000&_short=true&_complete=true";
         let body = self.combined.client.body(&self.combined.path, sums)?;
-        let mut found = Page::parse(&body, None)?.rows;
-        found.sort();
+        let mut served = Page::parse(&body, None)?.rows;
+        served.sort();
         let sums = (0..).zip(&self.datasets);
         let expected =
             sums.map(|(number, (_, sum))| vec![municipalities::name(number), amount(*sum)]);
-        ensure!(expected.eq(found), "the sums by municipality are not those of the files");
+        ensure!(expected.eq(served), "the sums by municipality are not those of the files");
 
         let files = self.datasets.len() as u64 * self.months;
         Ok(vec![
             Row::new(NAME, "first build", Unit::Seconds, vec![seconds])
                 .note(format!("{files} files with {} rows", self.combined.rows)),
-            growth("first build", whole / tenth),
+            growth("first build", whole_cpu_ms / tenth),
             Row::new(NAME, "short response of the sums", Unit::Bytes, vec![figure(body.len())])
                 .at_most(RESPONSE_BYTES_MAX),
         ])
@@ -129,23 +133,23 @@ impl Nation {
         let Self { node, combined, .. } = self;
         let task = "sum by municipality";
         let time = |table: &Queried| table.time(node, "source_publisher", sum_by_municipality, 0);
-        let (whole, _) = time(combined)?;
+        let (all_files, _) = time(combined)?;
         let mut rows = vec![
             Row::new(
                 NAME,
                 format!("{task}: response time"),
                 Unit::Milliseconds,
-                vec![whole.response],
+                vec![all_files.response],
             ),
-            growth(task, whole.processor / time(&self.tenth)?.0.processor),
+            growth(task, all_files.processor / time(&self.tenth)?.0.processor),
         ];
 
         let Some(single) = &self.single else { return Ok(rows) };
         let mut ratios = Vec::new();
         for repeat in (1..).take(repeats) {
-            let [ours, one] =
+            let [combined_times, single_times] =
                 combined.compare(node, single, sum_by_municipality, repeat * 100_000)?;
-            ratios.push(ours.processor / one.processor);
+            ratios.push(combined_times.processor / single_times.processor);
         }
         let what = format!("{task}: CPU time / one table's");
         rows.push(Row::new(NAME, what, Unit::Ratio, ratios).at_most(COST_MAX));
@@ -169,7 +173,7 @@ impl Nation {
                 bytes = self.combined.client.body(&path, parameters)?.len();
                 times.push(begun.elapsed().as_secs_f64() * 1_000.0);
             }
-            let median = vec![quantile(&mut times, 500)];
+            let median = vec![quantile(&mut times, MEDIAN)];
             rows.push(
                 Row::new(NAME, what, Unit::Milliseconds, median).note(format!("{bytes} bytes")),
             );
