@@ -88,9 +88,11 @@ impl Cluster {
         for (sample, (http, p2p)) in samples.into_iter().zip(http.iter().zip(p2p)) {
             cluster.enrol(sample, *http, *p2p)?;
         }
-        let listen: Vec<String> = cluster.members.iter().map(|one| one.p2p.clone()).collect();
+        let listen_addresses: Vec<String> =
+            cluster.members.iter().map(|member| member.p2p.clone()).collect();
         for member in &mut cluster.members {
-            member.peers = listen.iter().filter(|peer| **peer != member.p2p).cloned().collect();
+            member.peers =
+                listen_addresses.iter().filter(|peer| **peer != member.p2p).cloned().collect();
         }
         Ok(cluster)
     }
@@ -138,7 +140,7 @@ impl Cluster {
     fn enrol(&mut self, sample: Sample, http: u16, p2p: u16) -> anyhow::Result<()> {
         let data = self.folder.join(&sample.folder);
         let http = SocketAddr::from((Ipv4Addr::LOCALHOST, http));
-        self.members.push(Member::new(sample, data, http, address(p2p))?);
+        self.members.push(Member::new(sample, data, http, loopback_multiaddress(p2p))?);
         Ok(())
     }
 
@@ -202,7 +204,7 @@ impl Cluster {
                     member.last_words()
                 );
             }
-            pause(begun);
+            sleep_between_polls(begun);
         }
     }
 
@@ -227,7 +229,7 @@ impl Cluster {
                 let words = member.last_words();
                 bail!("timed out after {} s waiting for {what}\n{words}", PATIENCE.as_secs());
             }
-            pause(begun);
+            sleep_between_polls(begun);
         }
     }
 
@@ -254,17 +256,8 @@ impl Cluster {
                 .filter_map(|member| member.client.status().ok())
                 .map(|answer| answer.value)
                 .collect();
-            let agrees = statuses.len() == self.members.len()
-                && statuses.windows(2).all(|pair| match pair {
-                    [one, other] => one.root == other.root,
-                    _ => true,
-                })
-                && statuses.iter().all(|status| status.state != NodeState::Recovering)
-                && (statuses.len() == 1 || statuses.iter().all(|status| status.recovery.is_none()))
-                && statuses.iter().all(|status| {
-                    status.behind == 0 && status.search_behind == 0 && status.datasets >= datasets
-                });
-            let obstacle = if agrees {
+            let all_responded = statuses.len() == self.members.len();
+            let obstacle = if all_responded && have_converged(&statuses, datasets) {
                 match self.check_no_gaps(&statuses) {
                     Ok(()) => return Ok(statuses),
                     Err(gap) => format!(" {gap:#}"),
@@ -282,7 +275,7 @@ impl Cluster {
                     patience.as_secs()
                 );
             }
-            pause(begun);
+            sleep_between_polls(begun);
         }
     }
 
@@ -310,9 +303,24 @@ impl Cluster {
     }
 }
 
+/// Returns whether the nodes have the same root, may publish, and can search this many datasets.
+fn have_converged(statuses: &[Status], datasets: u64) -> bool {
+    let have_same_root =
+        statuses.iter().zip(statuses.iter().skip(1)).all(|(status, next)| status.root == next.root);
+    let is_any_recovering = statuses.iter().any(|status| status.state == NodeState::Recovering);
+    // A single node has no peer that could confirm its records.
+    let are_confirmed =
+        statuses.len() == 1 || statuses.iter().all(|status| status.recovery.is_none());
+    let have_caught_up = statuses.iter().all(|status| {
+        status.behind == 0 && status.search_behind == 0 && status.datasets >= datasets
+    });
+
+    have_same_root && !is_any_recovering && are_confirmed && have_caught_up
+}
+
 /// Sleeps between two polls of a wait, and for longer as time passes. Each request costs the node
 /// CPU time, which the benchmarks count.
-fn pause(begun: Instant) {
+fn sleep_between_polls(begun: Instant) {
     let backoff = if cfg!(debug_assertions) {
         // Requests cost an unoptimised node much more, and nobody measures its times.
         (begun.elapsed() / 8).min(Duration::from_millis(250))
@@ -359,7 +367,7 @@ impl Drop for Cluster {
     }
 }
 
-fn address(port: u16) -> String {
+fn loopback_multiaddress(port: u16) -> String {
     format!("/ip4/127.0.0.1/tcp/{port}")
 }
 
@@ -374,11 +382,12 @@ pub fn free_ports(count: usize) -> anyhow::Result<Vec<u16>> {
     static NEXT_OFFSET: AtomicU32 = AtomicU32::new(0);
     // A reservation is the UDP port with the same number, which nodes do not use.
     static RESERVED: Mutex<Vec<UdpSocket>> = Mutex::new(Vec::new());
+    // Each process starts at another port, so that parallel tests seldom try the same ones.
     let start = std::process::id().wrapping_mul(97);
-    let mut found = Vec::new();
+    let mut ports = Vec::new();
     for _ in 0..PORTS {
-        if found.len() == count {
-            return Ok(found);
+        if ports.len() == count {
+            return Ok(ports);
         }
         let offset = start.wrapping_add(NEXT_OFFSET.fetch_add(1, Ordering::Relaxed)) % PORTS;
         let port = u16::try_from(FIRST_PORT + offset)?;
@@ -387,7 +396,7 @@ pub fn free_ports(count: usize) -> anyhow::Result<Vec<u16>> {
             && TcpListener::bind(address).is_ok()
         {
             RESERVED.lock().unwrap_or_else(PoisonError::into_inner).push(reservation);
-            found.push(port);
+            ports.push(port);
         }
     }
     bail!("could not find {count} free ports")

@@ -14,11 +14,11 @@ use tokio_util::sync::CancellationToken;
 pub fn run(program: Program, arguments: Vec<OsString>) -> ExitCode {
     dela_node::tune_allocator();
     let stop = CancellationToken::new();
-    let ended = stop.clone();
+    let stop_at_end_of_input = stop.clone();
     thread::spawn(move || {
-        let mut rest = [0; 64];
-        while std::io::stdin().read(&mut rest).is_ok_and(|read| read > 0) {}
-        ended.cancel();
+        let mut discarded = [0; 64];
+        while std::io::stdin().read(&mut discarded).is_ok_and(|read| read > 0) {}
+        stop_at_end_of_input.cancel();
     });
     let arguments = std::iter::once(OsString::from("delad")).chain(arguments);
     daemon::main_until(program, arguments, &stop)

@@ -104,11 +104,11 @@ pub fn agencies(count: usize) -> Vec<Sample> {
         catalogue: Some(catalogue),
         files,
     });
-    let without = (SAMPLES.len() + 1..).map(|number| Sample {
+    let without_catalogue = (SAMPLES.len() + 1..).map(|number| Sample {
         name: format!("Provmyndighet {number}"),
         folder: format!("prov-{number}"),
         catalogue: None,
         files: &[],
     });
-    with_catalogue.chain(without).take(count).collect()
+    with_catalogue.chain(without_catalogue).take(count).collect()
 }

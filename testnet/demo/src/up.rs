@@ -88,23 +88,24 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
         begun.elapsed().as_secs_f64()
     ));
 
-    let publishing = Instant::now();
-    let new = without_datasets(&cluster)?;
-    let datasets = publish(&cluster, &new)?;
-    let published = publishing.elapsed();
+    let publishing_began = Instant::now();
+    let new_members = members_without_datasets(&cluster)?;
+    let datasets = publish_samples(&cluster, &new_members)?;
+    let time_to_publish = publishing_began.elapsed();
     cluster.wait_for_agreement(datasets)?;
-    let converged = publishing.elapsed();
-    let datasets = datasets + publish_specifications(&cluster, &new)?;
-    let datasets = datasets + listed::list(&mut cluster, &site, &new)?;
-    confirm_schemas(&cluster, &new)?;
-    write_notes(&cluster, &new)?;
+    let time_to_converge = publishing_began.elapsed();
+    let datasets = datasets + publish_specifications(&cluster, &new_members)?;
+    let datasets = datasets + listed::list(&mut cluster, &site, &new_members)?;
+    confirm_schemas(&cluster, &new_members)?;
+    write_notes(&cluster, &new_members)?;
     let statuses = cluster.wait_for_agreement(datasets)?;
-    check(&cluster, &statuses)?;
+    check_searches(&cluster, &statuses)?;
 
     if arguments.json {
-        crate::print(&serde_json::to_string(&ready(&cluster, &statuses, converged)?)?);
+        let ready = describe_ready_federation(&cluster, &statuses, time_to_converge)?;
+        crate::print(&serde_json::to_string(&ready)?);
     } else {
-        show(&cluster, &statuses, arguments.address, published, converged)?;
+        print_summary(&cluster, &statuses, arguments.address, time_to_publish, time_to_converge)?;
     }
     if arguments.once {
         return Ok(());
@@ -115,8 +116,8 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
 
 /// Returns the indices of the members that have published no datasets. The others are left alone,
 /// because the user may have imported their catalogues.
-fn without_datasets(cluster: &Cluster) -> anyhow::Result<Vec<usize>> {
-    let mut new = Vec::new();
+fn members_without_datasets(cluster: &Cluster) -> anyhow::Result<Vec<usize>> {
+    let mut indices = Vec::new();
     for (index, member) in cluster.members.iter().enumerate() {
         let agency = member.client.status()?.value.agency;
         let query = SearchQuery {
@@ -125,36 +126,33 @@ fn without_datasets(cluster: &Cluster) -> anyhow::Result<Vec<usize>> {
             ..SearchQuery::default()
         };
         if member.client.search(&query)?.value.total == 0 {
-            new.push(index);
+            indices.push(index);
         }
     }
-    Ok(new)
+    Ok(indices)
 }
 
 /// Imports the catalogues and files of the members at these indices in parallel, and returns the
 /// total number of datasets.
-fn publish(cluster: &Cluster, indices: &[usize]) -> anyhow::Result<u64> {
-    let imports: Vec<_> = indices
-        .iter()
-        .filter_map(|index| cluster.members.get(*index))
-        .filter_map(|member| {
-            Some((member.client.clone(), member.sample.catalogue?, member.sample.files))
-        })
-        .map(|(client, catalogue, files)| {
-            thread::spawn(move || {
-                let report = import(&client, catalogue)?;
-                files.iter().try_for_each(|file| share(&client, file))?;
-                Ok(report.datasets)
-            })
-        })
-        .collect();
-    imports
-        .into_iter()
-        .map(|import| match import.join() {
-            Ok(datasets) => datasets,
-            Err(_) => bail!("an import thread panicked"),
-        })
-        .sum()
+fn publish_samples(cluster: &Cluster, indices: &[usize]) -> anyhow::Result<u64> {
+    let mut imports = Vec::new();
+    for member in indices.iter().filter_map(|index| cluster.members.get(*index)) {
+        let Some(catalogue) = member.sample.catalogue else { continue };
+        let client = member.client.clone();
+        let files = member.sample.files;
+        imports.push(thread::spawn(move || -> anyhow::Result<u64> {
+            let report = import(&client, catalogue)?;
+            files.iter().try_for_each(|file| share(&client, file))?;
+            Ok(report.datasets)
+        }));
+    }
+
+    let mut datasets = 0;
+    for import_thread in imports {
+        let Ok(imported) = import_thread.join() else { bail!("an import thread panicked") };
+        datasets += imported?;
+    }
+    Ok(datasets)
 }
 
 /// Publishes the sample notes of the members at these indices. The nodes must already have the
@@ -199,7 +197,7 @@ pub fn import(client: &Client, catalogue: &str) -> anyhow::Result<ImportReport> 
 }
 
 /// Checks that every node's search returns the datasets of every agency, with verified signatures.
-fn check(cluster: &Cluster, statuses: &[Status]) -> anyhow::Result<()> {
+fn check_searches(cluster: &Cluster, statuses: &[Status]) -> anyhow::Result<()> {
     for member in &cluster.members {
         for (publisher, status) in cluster.members.iter().zip(statuses) {
             if publisher.sample.catalogue.is_none() {
@@ -210,9 +208,9 @@ fn check(cluster: &Cluster, statuses: &[Status]) -> anyhow::Result<()> {
                 limit: Some(100),
                 ..SearchQuery::default()
             };
-            let found = member.client.search(&query)?.value;
+            let page = member.client.search(&query)?.value;
             ensure!(
-                found.total > 0 && found.datasets.iter().all(|dataset| dataset.verified),
+                page.total > 0 && page.datasets.iter().all(|dataset| dataset.verified),
                 "the search at {} does not return verified datasets of {}",
                 member.http,
                 publisher.sample.name
@@ -222,7 +220,11 @@ fn check(cluster: &Cluster, statuses: &[Status]) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn ready(cluster: &Cluster, statuses: &[Status], converged: Duration) -> anyhow::Result<Ready> {
+fn describe_ready_federation(
+    cluster: &Cluster,
+    statuses: &[Status],
+    converged: Duration,
+) -> anyhow::Result<Ready> {
     let nodes = cluster.members.iter().zip(statuses).map(|(member, status)| ReadyNode {
         agency: status.agency.to_string(),
         http: member.http.clone(),
@@ -232,22 +234,22 @@ fn ready(cluster: &Cluster, statuses: &[Status], converged: Duration) -> anyhow:
     });
     Ok(Ready {
         nodes: nodes.collect(),
-        root: root(statuses)?,
+        root: common_root(statuses)?,
         converged_ms: u64::try_from(converged.as_millis())?,
         combined_tables: combined_pages(cluster)?,
     })
 }
 
-fn root(statuses: &[Status]) -> anyhow::Result<String> {
+fn common_root(statuses: &[Status]) -> anyhow::Result<String> {
     Ok(statuses.first().context("the federation has no nodes")?.root.to_string())
 }
 
-fn show(
+fn print_summary(
     cluster: &Cluster,
     statuses: &[Status],
     address: IpAddr,
-    published: Duration,
-    converged: Duration,
+    time_to_publish: Duration,
+    time_to_converge: Duration,
 ) -> anyhow::Result<()> {
     let records: u64 = statuses.first().map_or(0, |status| status.records);
     let datasets: u64 = statuses.first().map_or(0, |status| status.datasets);
@@ -268,9 +270,9 @@ fn show(
     }
 
     let program = this_program();
-    let one = cluster.members.first().context("the federation has no nodes")?;
+    let first = cluster.members.first().context("the federation has no nodes")?;
     let last = cluster.members.last().context("the federation has no nodes")?;
-    let import = import_example(cluster, address)?;
+    let import = prepare_import_example(cluster, address)?;
     let line = |page: &CombinedPage| format!("  {:<22} {}\n", page.title, page.url);
     let mut combined = combined_pages(cluster)?.iter().map(line).collect::<Vec<_>>().concat();
     if !combined.is_empty() {
@@ -287,12 +289,12 @@ fn show(
          {program} client --node {} {import}\n\
          or open {} in a browser\n",
         cluster.members.len(),
-        root(statuses)?,
-        published.as_secs_f64(),
-        converged.as_secs_f64(),
+        common_root(statuses)?,
+        time_to_publish.as_secs_f64(),
+        time_to_converge.as_secs_f64(),
         last.http,
         last.http,
-        one.http,
+        first.http,
         last.http,
     );
 
@@ -303,7 +305,7 @@ fn show(
 
 /// Saves the first agency's catalogue, and returns the client's arguments for a trial import of it.
 /// A downloaded demo has no source tree with the samples.
-fn import_example(cluster: &Cluster, address: IpAddr) -> anyhow::Result<String> {
+fn prepare_import_example(cluster: &Cluster, address: IpAddr) -> anyhow::Result<String> {
     let first = cluster.members.first().context("the federation has no nodes")?;
     let catalogue = first.sample.catalogue.context("the first agency has no catalogue")?;
     let file = cluster.folder().join("sample.ttl");
@@ -344,7 +346,7 @@ fn run_until_stopped(cluster: &mut Cluster) -> anyhow::Result<()> {
         loop {
             tokio::select! {
                 signalled = &mut stop => return signalled.context("could not listen for Ctrl-C"),
-                _ = poll.tick() => report_ended(cluster),
+                _ = poll.tick() => report_exited_nodes(cluster),
             }
         }
     })?;
@@ -352,11 +354,11 @@ fn run_until_stopped(cluster: &mut Cluster) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn report_ended(cluster: &mut Cluster) {
+fn report_exited_nodes(cluster: &mut Cluster) {
     for member in &mut cluster.members {
-        if let Some(how) = member.ended() {
+        if let Some(exit_status) = member.ended() {
             crate::say(&format!(
-                "the node of {} exited ({how}); restart it with:\n  \
+                "the node of {} exited ({exit_status}); restart it with:\n  \
                  {} node --data {}",
                 member.sample.name,
                 this_program(),

@@ -169,9 +169,16 @@ impl Member {
         let federation = self.federation.as_ref().map(|name| format!("federation = \"{name}\"\n"));
         let proxy = self.proxy.as_ref().map(|proxy| format!("proxy = \"{proxy}\"\n"));
         let tables = [("replicas", &self.replica_settings), ("search", &self.search_settings)];
-        let tables = tables.into_iter().filter(|(_, lines)| !lines.is_empty());
-        let tables: Vec<String> =
-            tables.map(|(name, lines)| format!("\n[{name}]\n{}\n", lines.join("\n"))).collect();
+        let mut table_sections = Vec::new();
+        for (name, lines) in tables {
+            if !lines.is_empty() {
+                table_sections.push(format!("\n[{name}]\n{}\n", lines.join("\n")));
+            }
+        }
+
+        let listen = if self.p2p.is_empty() { String::new() } else { format!("\"{}\"", self.p2p) };
+        let other_lines: String =
+            self.other_settings.iter().flat_map(|line| [line, "\n"]).collect();
         format!(
             "# Written by dela-testnet.\n{}{}agency = \"{}\"\nhttp = \"{}\"\nlisten = [{}]\n\
              peers = [{}]\ndiscover = {}\n{}{}",
@@ -179,11 +186,11 @@ impl Member {
             proxy.unwrap_or_default(),
             self.sample.name,
             self.http_at,
-            if self.p2p.is_empty() { String::new() } else { format!("\"{}\"", self.p2p) },
+            listen,
             peers.join(", "),
             self.discover,
-            self.other_settings.iter().flat_map(|line| [line, "\n"]).collect::<String>(),
-            tables.concat()
+            other_lines,
+            table_sections.concat()
         )
     }
 
@@ -274,8 +281,8 @@ impl Member {
 
     pub(super) fn check_alive(&mut self) -> anyhow::Result<()> {
         match self.ended() {
-            Some(how) => bail!(
-                "the node of {} exited ({how}); its log is {}\n{}",
+            Some(exit_status) => bail!(
+                "the node of {} exited ({exit_status}); its log is {}\n{}",
                 self.sample.name,
                 self.log().display(),
                 self.last_words()

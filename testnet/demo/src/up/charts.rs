@@ -10,28 +10,28 @@ use crate::cluster::Cluster;
 
 /// Confirms the sample files of the members at these indices, which must have shared them.
 pub fn confirm_schemas(cluster: &Cluster, indices: &[usize]) -> anyhow::Result<()> {
-    let statements: Value = serde_json::from_str(include_str!("../../../samples/charts.json"))?;
+    let charts_by_file: Value = serde_json::from_str(include_str!("../../../samples/charts.json"))?;
     for member in indices.iter().filter_map(|index| cluster.members.get(*index)) {
         let token = fs::read_to_string(member.data.join("token"))?;
         for file in member.sample.files {
-            let found = member.client.datasets_with_iri(file.dataset)?.value.datasets;
+            let datasets = member.client.datasets_with_iri(file.dataset)?.value.datasets;
             let url = format!(
                 "{}/api/v1/datasets/{}/schema?_file={}",
                 member.http,
-                found.first().context("a sample dataset is missing")?.id,
+                datasets.first().context("a sample dataset is missing")?.id,
                 file.name
             );
             let mut schema: Value =
                 serde_json::from_str(&agent().get(&url).call()?.body_mut().read_to_string()?)?;
 
-            let stated = &statements[file.name];
-            schema["dela:chart"] = stated["chart"].clone();
-            if let Some(title) = stated.get("title") {
+            let chart_settings = &charts_by_file[file.name];
+            schema["dela:chart"] = chart_settings["chart"].clone();
+            if let Some(title) = chart_settings.get("title") {
                 schema["dela:chartTitle"] = title.clone();
             }
             for field in schema["fields"].as_array_mut().context("a sample file has no columns")? {
                 if let Some(summing) =
-                    field["name"].as_str().and_then(|name| stated["summing"].get(name))
+                    field["name"].as_str().and_then(|name| chart_settings["summing"].get(name))
                 {
                     field["dela:role"] = "measure".into();
                     field["dela:summing"] = summing.clone();

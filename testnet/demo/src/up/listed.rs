@@ -21,17 +21,17 @@ const LISTER: usize = 1;
 pub(super) fn start_site(cluster: &mut Cluster) -> anyhow::Result<WebServer> {
     // A data folder that is reused has the site's address among its sources.
     let port_file = cluster.folder().join("listed-site-port");
-    let port = fs::read_to_string(&port_file).ok().and_then(|port| port.parse().ok());
-    let site = WebServer::start(port.unwrap_or(0)).or_else(|error| {
+    let saved_port = fs::read_to_string(&port_file).ok().and_then(|text| text.parse().ok());
+    let site = WebServer::start(saved_port.unwrap_or(0)).or_else(|error| {
         crate::say(&format!("warning: the listed sample cannot use its earlier port: {error}"));
         WebServer::start(0)
     })?;
-    if port.is_none() {
+    if saved_port.is_none() {
         fs::write(port_file, site.port().to_string())?;
     }
 
-    let file = site.serve("/badplatser.csv", Page::new("text/csv", FILE));
-    site.serve(CATALOGUE_PATH, Page::new("text/turtle", CATALOGUE.replace("{file}", &file)));
+    let file_url = site.serve("/badplatser.csv", Page::new("text/csv", FILE));
+    site.serve(CATALOGUE_PATH, Page::new("text/turtle", CATALOGUE.replace("{file}", &file_url)));
     let settings =
         ["source_networks", "link_networks"].map(|name| format!("{name} = [\"127.0.0.1\"]"));
     cluster.member(LISTER)?.other_settings.extend(settings);
@@ -62,8 +62,9 @@ pub(super) fn list(
     ensure!(response.status().is_success(), "could not list the sample municipality: {text}");
 
     cluster.wait_for(LISTER, "the listed file", |_| {
-        let found = client.datasets_with_iri(DATASET);
-        found.is_ok_and(|found| found.value.datasets.iter().any(|one| !one.columns.is_empty()))
+        // A dataset gets its columns once its file has been copied.
+        let Ok(answer) = client.datasets_with_iri(DATASET) else { return false };
+        answer.value.datasets.iter().any(|dataset| !dataset.columns.is_empty())
     })?;
     Ok(1)
 }

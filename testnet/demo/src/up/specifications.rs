@@ -12,8 +12,8 @@ use super::share;
 use crate::cluster::{Cluster, Member};
 use crate::sample::SampleFile;
 use crate::sample::joined::{
-    BATHING_PLACES, HAVSVIK_BATHING_PLACES, LEDGER, MASKED_LEDGER, MASKING_RULES, POPULATION,
-    SampleSpecification, neighbour_datasets,
+    BATHING_PLACES, HAVSVIK_BATHING_PLACES, LEDGER, MASKED_LEDGER, MASKING_RULES, NeighbourDataset,
+    POPULATION, SampleSpecification, neighbour_datasets,
 };
 
 /// The page of a sample specification's combined table.
@@ -27,68 +27,83 @@ pub(super) struct CombinedPage {
 /// members at these indices. The nodes must have converged, and the first member must have its
 /// sample catalogue if it is among them. Returns the number of new datasets.
 pub fn publish_specifications(cluster: &Cluster, indices: &[usize]) -> anyhow::Result<u64> {
-    let member =
+    let selected_member =
         |index: usize| if indices.contains(&index) { cluster.members.get(index) } else { None };
-    let Some(author) = indices.first().and_then(|index| member(*index)) else { return Ok(0) };
+    let Some(author) = indices.first().and_then(|index| selected_member(*index)) else {
+        return Ok(0);
+    };
 
     for specification in [BATHING_PLACES, LEDGER] {
-        if find(author, &specification)?.is_none() {
+        if find_specification_id(author, &specification)?.is_none() {
             add_specification(author, &specification)?;
         }
     }
 
     if author.client.campaigns()?.value.campaigns.is_empty() {
-        let mut new = NewCampaign::default();
-        LEDGER.iri.clone_into(&mut new.specification);
-        "Alla kommuner delar sin leverantörsreskontra".clone_into(&mut new.title);
-        let year: u32 =
-            format!("{:.4}", author.client.status()?.value.started_at.to_string()).parse()?;
-        new.deadline = format!("{}-03", year + 1);
-        new.municipalities = true;
-        author.client.announce_campaign(&new)?;
+        announce_ledger_campaign(author)?;
     }
 
-    if let Some(havsvik) = member(0) {
+    if let Some(havsvik) = selected_member(0) {
         share(&havsvik.client, &HAVSVIK_BATHING_PLACES)?;
         share(&havsvik.client, &POPULATION)?;
     }
 
-    let mut count = 0;
+    let mut new_datasets = 0;
     for dataset in neighbour_datasets() {
         let last = cluster.members.len().saturating_sub(1);
-        let Some(host) = member(dataset.host.min(last)) else { continue };
+        let Some(host) = selected_member(dataset.host.min(last)) else { continue };
         // An earlier run with fewer nodes may have published it at another one.
         if host.client.datasets_with_iri(dataset.iri)?.value.total > 0 {
             continue;
         }
 
-        let mut body = dataset.turtle.as_bytes();
-        let upload = Upload {
-            bytes: u64::try_from(body.len())?,
-            body: &mut body,
-            media_type: "text/turtle",
-            format: Some(InputFormat::Turtle),
-            base: None,
-        };
-        host.client.publish_rdf(upload, PublishOptions::default())?;
-
-        for file in &dataset.files {
-            if dataset.iri == MASKED_LEDGER {
-                share_redacted(host, file, MASKING_RULES)?;
-            } else {
-                share(&host.client, file)?;
-            }
-        }
-
-        if dataset.files.len() > 1 {
-            let mut change = TableChange::default();
-            change.table = Some("fakturor-2025".to_owned());
-            change.add.push("fakturor-2025-*".to_owned());
-            host.client.change_tables(dataset.iri, &change)?;
-        }
-        count += 1;
+        publish_neighbour_dataset(host, &dataset)?;
+        new_datasets += 1;
     }
-    Ok(count)
+    Ok(new_datasets)
+}
+
+/// Announces a campaign for the supplier ledger, with a deadline in March of next year.
+fn announce_ledger_campaign(author: &Member) -> anyhow::Result<()> {
+    let started_at = author.client.status()?.value.started_at.to_string();
+    let this_year: u32 = format!("{started_at:.4}").parse()?;
+
+    let mut campaign = NewCampaign::default();
+    LEDGER.iri.clone_into(&mut campaign.specification);
+    "Alla kommuner delar sin leverantörsreskontra".clone_into(&mut campaign.title);
+    campaign.deadline = format!("{}-03", this_year + 1);
+    campaign.municipalities = true;
+    author.client.announce_campaign(&campaign)?;
+    Ok(())
+}
+
+fn publish_neighbour_dataset(host: &Member, dataset: &NeighbourDataset) -> anyhow::Result<()> {
+    let mut body = dataset.turtle.as_bytes();
+    let upload = Upload {
+        bytes: u64::try_from(body.len())?,
+        body: &mut body,
+        media_type: "text/turtle",
+        format: Some(InputFormat::Turtle),
+        base: None,
+    };
+    host.client.publish_rdf(upload, PublishOptions::default())?;
+
+    for file in &dataset.files {
+        if dataset.iri == MASKED_LEDGER {
+            share_redacted(host, file, MASKING_RULES)?;
+        } else {
+            share(&host.client, file)?;
+        }
+    }
+
+    // Only a monthly ledger has several files, and they form one table.
+    if dataset.files.len() > 1 {
+        let mut change = TableChange::default();
+        change.table = Some("fakturor-2025".to_owned());
+        change.add.push("fakturor-2025-*".to_owned());
+        host.client.change_tables(dataset.iri, &change)?;
+    }
+    Ok(())
 }
 
 /// Shares a file through redaction rules, which are given as JSON.
@@ -138,13 +153,16 @@ pub fn add_specification(
 }
 
 /// Returns the id of a sample specification, if a node has it.
-fn find(member: &Member, specification: &SampleSpecification) -> anyhow::Result<Option<String>> {
+fn find_specification_id(
+    member: &Member,
+    specification: &SampleSpecification,
+) -> anyhow::Result<Option<String>> {
     let request = agent().get(format!("{}/api/v1/specifications", member.http));
     let text = request.query("q", specification.iri).call()?.body_mut().read_to_string()?;
     let list: SpecificationList = serde_json::from_str(&text)
         .with_context(|| format!("could not list the specifications: {text}"))?;
-    let found = list.specifications.iter().find(|one| one.iri == specification.iri);
-    Ok(found.map(|one| one.id.to_string()))
+    let found = list.specifications.iter().find(|listed| listed.iri == specification.iri);
+    Ok(found.map(|listed| listed.id.to_string()))
 }
 
 /// Returns the combined tables' pages on the last node. Data folders from an earlier version may
@@ -153,7 +171,7 @@ pub(super) fn combined_pages(cluster: &Cluster) -> anyhow::Result<Vec<CombinedPa
     let last = cluster.members.last().context("the federation has no nodes")?;
     let mut pages = Vec::new();
     for specification in [BATHING_PLACES, LEDGER] {
-        if let Some(id) = find(last, &specification)? {
+        if let Some(id) = find_specification_id(last, &specification)? {
             // A start page shows a combined table once it has been built.
             for member in cluster.members.iter().take(3) {
                 agent()
