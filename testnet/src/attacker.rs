@@ -109,14 +109,15 @@ impl Attacker {
     pub fn start(attack: Attack, victim: Victim, chance: Chance) -> Self {
         let stop = Arc::new(AtomicBool::new(false));
         let counts = Arc::new(Counts::default());
-        let until = Arc::clone(&stop);
-        let count = Arc::clone(&counts);
+        let thread_stop = Arc::clone(&stop);
+        let thread_counts = Arc::clone(&counts);
         let thread = thread::spawn(move || {
             // The connections run on worker threads, while this thread generates messages.
             let mut runtime = tokio::runtime::Builder::new_multi_thread();
             let runtime = runtime.worker_threads(2).enable_all().build()?;
-            let mut raid = AttackLoop { attack, victim, chance, counts: count, stop: until };
-            runtime.block_on(raid.run())
+            let mut attack_loop =
+                AttackLoop { attack, victim, chance, counts: thread_counts, stop: thread_stop };
+            runtime.block_on(attack_loop.run())
         });
         Self { stop, counts, thread }
     }
@@ -232,7 +233,7 @@ impl AttackLoop {
         let mut swarm = self.swarm()?;
         let begun = Instant::now();
         let mut peer = None;
-        let mut waiting = 0_usize;
+        let mut outstanding_requests = 0_usize;
         let mut forger = Forger::new(self.victim.federation, self.chance.number());
 
         while !self.stop.load(Ordering::Relaxed) {
@@ -257,13 +258,14 @@ impl AttackLoop {
                         break;
                     }
                     SwarmEvent::Behaviour(BehaviourEvent::Sync(event)) => {
-                        waiting = waiting.saturating_sub(self.count_completed(&event));
+                        let completed = self.count_completed(&event);
+                        outstanding_requests = outstanding_requests.saturating_sub(completed);
                     }
                     _ => {}
                 },
                 () = tokio::task::yield_now(), if connected => {
                     let Some(peer) = peer else { continue };
-                    let sent = self.send(&mut swarm, peer, &mut forger, &mut waiting)?;
+                    let sent = self.send(&mut swarm, peer, &mut forger, &mut outstanding_requests)?;
                     if sent == 0 {
                         tokio::time::sleep(Duration::from_millis(1)).await;
                     }
@@ -292,7 +294,7 @@ impl AttackLoop {
         swarm: &mut Swarm<Behaviour>,
         peer: PeerId,
         forger: &mut Forger,
-        waiting: &mut usize,
+        outstanding_requests: &mut usize,
     ) -> anyhow::Result<usize> {
         let mut sent = 0;
         for turn in 0..BURST {
@@ -302,13 +304,13 @@ impl AttackLoop {
                 Attack::Announcements | Attack::Forgeries | Attack::Churn => false,
             };
             if is_request {
-                if *waiting >= REQUESTS_MAX {
+                if *outstanding_requests >= REQUESTS_MAX {
                     continue;
                 }
                 let frame = self.next_request()?;
                 self.counts.sent(frame.len());
                 swarm.behaviour_mut().sync.send_request(&peer, frame);
-                *waiting += 1;
+                *outstanding_requests += 1;
             } else {
                 let bytes = match self.attack {
                     Attack::Announcements => forger.announcement(true),

@@ -116,7 +116,7 @@ impl SplitNetwork {
         }
         let names: Vec<String> = (0..nodes).map(|number| format!("node-{number}")).collect();
         for (number, name) in names.iter().enumerate() {
-            plug_in(number, name)?;
+            connect_node_namespace(number, name)?;
         }
         Ok(Self { names })
     }
@@ -144,29 +144,30 @@ pub fn own_address(number: usize) -> String {
     format!("10.78.{number}.2")
 }
 
-fn plug_in(number: usize, name: &str) -> anyhow::Result<()> {
+fn connect_node_namespace(number: usize, name: &str) -> anyhow::Result<()> {
     let half = if number.is_multiple_of(2) { "left" } else { "right" };
-    let outside = format!("port-{number}");
-    let aside = format!("aside-{number}");
+    let peer_link = format!("port-{number}");
+    let testnet_link = format!("aside-{number}");
     run(&["ip", "netns", "add", name])?;
-    for (here, there) in [(&outside, "eth0"), (&aside, "eth1")] {
-        let cable = ["ip", "link", "add", "name", here, "type", "veth", "peer", "name", there];
-        run(&[&cable[..], &["netns", name]].concat())?;
-        run(&["ip", "link", "set", here, "up"])?;
+    for (outer_end, inner_end) in [(&peer_link, "eth0"), (&testnet_link, "eth1")] {
+        let add_veth =
+            ["ip", "link", "add", "name", outer_end, "type", "veth", "peer", "name", inner_end];
+        run(&[&add_veth[..], &["netns", name]].concat())?;
+        run(&["ip", "link", "set", outer_end, "up"])?;
     }
-    run(&["ip", "link", "set", &outside, "master", half])?;
-    run(&["ip", "addr", "add", &format!("10.78.{number}.1/30"), "dev", &aside])?;
-    let inside = ["ip", "-netns", name];
+    run(&["ip", "link", "set", &peer_link, "master", half])?;
+    run(&["ip", "addr", "add", &format!("10.78.{number}.1/30"), "dev", &testnet_link])?;
+    let ip_in_namespace = ["ip", "-netns", name];
     let addresses = [
         ("eth0", format!("{}/24", peer_address(number))),
         ("eth1", format!("{}/30", own_address(number))),
     ];
-    run(&[&inside[..], &["link", "set", "lo", "up"]].concat())?;
+    run(&[&ip_in_namespace[..], &["link", "set", "lo", "up"]].concat())?;
     for (link, address) in &addresses {
-        run(&[&inside[..], &["addr", "add", address, "dev", link]].concat())?;
-        run(&[&inside[..], &["link", "set", link, "up"]].concat())?;
+        run(&[&ip_in_namespace[..], &["addr", "add", address, "dev", link]].concat())?;
+        run(&[&ip_in_namespace[..], &["link", "set", link, "up"]].concat())?;
     }
-    let place = format!("--net={NAMESPACES}/{name}");
-    let still = "echo 0 > /proc/sys/net/ipv4/ip_forward";
-    run(&["nsenter", &place, "--", "sh", "-c", still])
+    let namespace_option = format!("--net={NAMESPACES}/{name}");
+    let disable_forwarding = "echo 0 > /proc/sys/net/ipv4/ip_forward";
+    run(&["nsenter", &namespace_option, "--", "sh", "-c", disable_forwarding])
 }

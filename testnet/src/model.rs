@@ -101,18 +101,20 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     prepare_machine(&sequences, arguments.has_private_mounts)?;
 
     let queue = Mutex::new(sequences.iter());
-    let next = || queue.lock().unwrap_or_else(PoisonError::into_inner).next();
+    let next_sequence = || queue.lock().unwrap_or_else(PoisonError::into_inner).next();
     let tally = Mutex::new(Tally::default());
     thread::scope(|scope| {
         for _ in 0..arguments.jobs {
             scope.spawn(|| {
-                while let Some((name, sequence)) = next() {
-                    let (performed, has_passed) = play(&settings, name, sequence);
+                while let Some((name, sequence)) = next_sequence() {
+                    let (performed, has_passed) = run_sequence(&settings, name, sequence);
                     let mut tally = tally.lock().unwrap_or_else(PoisonError::into_inner);
                     for operation in performed {
                         *tally.operations.entry(operation.kind).or_default() += 1;
                     }
-                    tally.failures.extend((!has_passed).then(|| name.clone()));
+                    if !has_passed {
+                        tally.failures.push(name.clone());
+                    }
                 }
             });
         }
@@ -126,8 +128,9 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
 
     let total = sequences.len();
     ensure!(failures.is_empty(), "{} of {total} failed: {}", failures.len(), failures.join(", "));
-    let networks = sequences.iter().filter(|(_, run)| run.topology == Topology::Network).count();
-    print(&format!("\nall {total} passed, {networks} of them with several nodes"));
+    let network_runs =
+        sequences.iter().filter(|(_, sequence)| sequence.topology == Topology::Network).count();
+    print(&format!("\nall {total} passed, {network_runs} of them with several nodes"));
     Ok(())
 }
 
@@ -144,7 +147,7 @@ impl Arguments {
             });
             return Ok(sequences.collect());
         }
-        let read = |path: &PathBuf| {
+        let read_sequence = |path: &PathBuf| {
             let name = path.display().to_string();
             let text = fs::read_to_string(path).with_context(|| name.clone())?;
             let sequence = text.parse::<Sequence>().with_context(|| name.clone())?;
@@ -153,7 +156,7 @@ impl Arguments {
             }
             Ok((name, sequence))
         };
-        self.replay.iter().map(read).collect()
+        self.replay.iter().map(read_sequence).collect()
     }
 
     fn program(&self) -> anyhow::Result<PathBuf> {
@@ -180,25 +183,29 @@ pub fn disallowed(sequence: &Sequence) -> Vec<Operation> {
 
 /// Fails if this machine cannot perform one of the operations. May restart the process.
 fn prepare_machine(sequences: &[(String, Sequence)], has_mounts: bool) -> anyhow::Result<()> {
-    let require = |needs: fn(Kind) -> bool, check: &dyn Fn() -> anyhow::Result<()>| {
-        let mut operations = sequences.iter().flat_map(|(_, sequence)| &sequence.operations);
-        if !operations.any(|operation| needs(operation.kind)) {
-            return Ok(());
-        }
-        let names = Kind::all().filter(|kind| needs(*kind)).map(|kind| kind.to_string());
-        let names = names.collect::<Vec<_>>().join(",");
-        check().context(format!("this machine needs `--without {names}`"))
-    };
-    require(Kind::shifts_clock, &|| machine::faketime_library().map(drop))?;
-    require(|kind| kind == Kind::NoSwap, &|| machine::without_swap(|| Ok(())))?;
+    let require_if_used =
+        |needs_feature: fn(Kind) -> bool, check_feature: &dyn Fn() -> anyhow::Result<()>| {
+            let mut operations = sequences.iter().flat_map(|(_, sequence)| &sequence.operations);
+            if !operations.any(|operation| needs_feature(operation.kind)) {
+                return Ok(());
+            }
+            let names =
+                Kind::all().filter(|kind| needs_feature(*kind)).map(|kind| kind.to_string());
+            let names = names.collect::<Vec<_>>().join(",");
+            check_feature().context(format!("this machine needs `--without {names}`"))
+        };
+    require_if_used(Kind::shifts_clock, &|| machine::faketime_library().map(drop))?;
+    require_if_used(|kind| kind == Kind::NoSwap, &|| machine::without_swap(|| Ok(())))?;
     if !has_mounts {
-        require(Kind::mounts, &|| machine::restart_with_private_mounts("--has-private-mounts"))?;
+        require_if_used(Kind::mounts, &|| {
+            machine::restart_with_private_mounts("--has-private-mounts")
+        })?;
     }
     Ok(())
 }
 
 /// Runs a sequence and prints its result. Returns the operations that ran, and whether it passed.
-fn play(settings: &Settings, name: &str, sequence: &Sequence) -> (Vec<Operation>, bool) {
+fn run_sequence(settings: &Settings, name: &str, sequence: &Sequence) -> (Vec<Operation>, bool) {
     let begun = Instant::now();
     let mut run = match Run::start(settings, sequence) {
         Ok(run) => run,

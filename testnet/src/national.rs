@@ -48,12 +48,12 @@ pub fn found(
     }
     cluster.member(0)?.client.found(&new)?;
 
-    let has_charter = |cluster: &mut Cluster, index| {
+    let wait_for_charter = |cluster: &mut Cluster, index| {
         cluster.wait_for_council(index, "the new charter", |report| {
             report.charter.is_some() && report.federation.name == new.name
         })
     };
-    has_charter(cluster, 0)?;
+    wait_for_charter(cluster, 0)?;
 
     let invitation = cluster.member(0)?.client.invitation()?.value.invitation;
     for index in 1..founders {
@@ -62,7 +62,7 @@ pub fn found(
 
     let vote = NewVote { motion: "charter".to_owned(), is_for: true, anyway: false };
     for index in 1..founders {
-        has_charter(cluster, index)?;
+        wait_for_charter(cluster, index)?;
         cluster.member(index)?.client.vote(&vote)?;
     }
     for index in 0..founders {
@@ -128,19 +128,20 @@ impl National {
 
     /// Has each seat admit all applicants in one action, and waits for one root at all nodes.
     pub fn admit(&mut self) -> anyhow::Result<()> {
-        let mut all = NewAdmissions::default();
+        let mut admissions = NewAdmissions::default();
         let nodes = self.cluster.members.len();
-        all.all = true;
+        admissions.all = true;
         for seat in 0..SEATS {
-            self.client(seat)?.admit(&all, false)?;
+            self.client(seat)?.admit(&admissions, false)?;
         }
         // The nodes share the machine, and each fetches from all others.
         let patience = PATIENCE * u32::try_from(nodes.div_ceil(25))?;
         for index in 0..nodes {
-            self.cluster.wait_longer_for(index, patience, "all catalogues", |it| {
-                it.agencies == nodes as u64
+            self.cluster.wait_longer_for(index, patience, "all catalogues", |status| {
+                status.agencies == nodes as u64
             })?;
-            self.cluster.wait_for_council(index, "all members", |it| it.members.len() == nodes)?;
+            self.cluster
+                .wait_for_council(index, "all members", |council| council.members.len() == nodes)?;
         }
         self.cluster.wait_for_agreement(0).map(drop)
     }
@@ -165,8 +166,9 @@ impl National {
     /// the number of leaves at each of those hubs.
     pub fn settle(&mut self) -> anyhow::Result<Vec<usize>> {
         let (hubs, leaves): (Vec<_>, Vec<_>) =
-            self.running().into_iter().partition(|it| *it < self.hubs);
-        let roles = |client: &Client| client.peers().map(|it| it.extension::<NetworkRoles>());
+            self.running().into_iter().partition(|index| *index < self.hubs);
+        let fetch_roles =
+            |client: &Client| client.peers().map(|answer| answer.extension::<NetworkRoles>());
         // A leaf that has just learnt of a hub moves to it a moment later, so check twice.
         for leaf in [leaves.clone(), leaves].concat() {
             let client = self.client(leaf)?;
@@ -175,17 +177,21 @@ impl National {
                 2 * PATIENCE,
                 "a leaf to keep two hubs",
                 |status| {
-                    status.peers == 2
-                        && roles(&client).is_ok_and(|it| {
-                            it.role.as_deref() == Some("leaf") && it.hub_hosts >= hubs.len()
-                        })
+                    let knows_all_hubs = |network: NetworkRoles| {
+                        network.role.as_deref() == Some("leaf") && network.hub_hosts >= hubs.len()
+                    };
+                    status.peers == 2 && fetch_roles(&client).is_ok_and(knows_all_hubs)
                 },
             )?;
         }
-        let load = |hub| {
-            Ok(roles(&self.client(hub)?)?.peer_roles.values().filter(|it| *it == "leaf").count())
+        let count_leaves_at = |hub| {
+            Ok(fetch_roles(&self.client(hub)?)?
+                .peer_roles
+                .values()
+                .filter(|role| *role == "leaf")
+                .count())
         };
-        hubs.into_iter().map(load).collect()
+        hubs.into_iter().map(count_leaves_at).collect()
     }
 
     /// Publishes at a node, and returns the time until every running node's search has found it.

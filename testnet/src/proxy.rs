@@ -61,17 +61,19 @@ impl Proxy {
             TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).context("could not start a proxy")?;
         listener.set_nonblocking(true)?;
         let at = listener.local_addr()?;
-        let zero = || AtomicU64::new(0);
-        let connections = zero();
-        let cuts = zero();
-        let bytes = zero();
-        let ended = AtomicBool::new(false);
-        let shared = Arc::new(Shared { to, weather, ended, connections, cuts, bytes });
-        let inside = Arc::clone(&shared);
+        let shared = Arc::new(Shared {
+            to,
+            weather,
+            ended: AtomicBool::new(false),
+            connections: AtomicU64::new(0),
+            cuts: AtomicU64::new(0),
+            bytes: AtomicU64::new(0),
+        });
+        let thread_shared = Arc::clone(&shared);
         thread::spawn(move || {
-            while !inside.ended.load(Ordering::Relaxed) {
+            while !thread_shared.ended.load(Ordering::Relaxed) {
                 match listener.accept() {
-                    Ok((stream, _)) => forward(&stream, &inside, &mut chance),
+                    Ok((stream, _)) => forward(&stream, &thread_shared, &mut chance),
                     Err(_) => sleep(POLL),
                 }
             }
@@ -109,9 +111,9 @@ fn forward(dialler: &TcpStream, shared: &Arc<Shared>, chance: &mut Chance) {
     for (from, to) in [(dialler, &target), (&target, dialler)] {
         let (Ok(from), Ok(to)) = (from.try_clone(), to.try_clone()) else { return };
         let (sender, receiver) = sync_channel(CHUNKS_MAX);
-        let inside = Arc::clone(shared);
+        let reader_shared = Arc::clone(shared);
         let chance = Chance::new(chance.number());
-        thread::spawn(move || read_chunks(from, &sender, &inside, chance));
+        thread::spawn(move || read_chunks(from, &sender, &reader_shared, chance));
         thread::spawn(move || write_chunks(to, &receiver));
     }
 }
@@ -125,32 +127,34 @@ fn read_chunks(
 ) {
     let mut buffer = vec![0; CHUNK_BYTES];
     // On some systems, an accepted connection inherits the listener's non-blocking mode.
-    let ready =
+    let configured =
         from.set_nonblocking(false).and_then(|()| from.set_read_timeout(Some(READ_TIMEOUT)));
 
     let mut last_due = Instant::now();
-    while ready.is_ok() && !shared.ended.load(Ordering::Relaxed) {
-        let read = match from.read(&mut buffer) {
+    while configured.is_ok() && !shared.ended.load(Ordering::Relaxed) {
+        let length = match from.read(&mut buffer) {
             Ok(0) => break,
-            Ok(read) => read,
+            Ok(length) => length,
             Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut) => {
                 continue;
             }
             Err(_) => break,
         };
 
-        if shared.weather.cut_one_in > 0 && chance.below(shared.weather.cut_one_in) == 0 {
+        let cut_one_in = shared.weather.cut_one_in;
+        let cuts_connection = cut_one_in > 0 && chance.below(cut_one_in) == 0;
+        if cuts_connection {
             shared.cuts.fetch_add(1, Ordering::Relaxed);
             break;
         }
 
-        let (least, most) = shared.weather.delay;
-        last_due = last_due.max(Instant::now() + chance.time(least, most));
-        let chunk = buffer.get(..read).unwrap_or_default().to_vec();
+        let (delay_min, delay_max) = shared.weather.delay;
+        last_due = last_due.max(Instant::now() + chance.time(delay_min, delay_max));
+        let chunk = buffer.get(..length).unwrap_or_default().to_vec();
         if sender.send((last_due, chunk)).is_err() {
             break;
         }
-        shared.bytes.fetch_add(u64::try_from(read).unwrap_or(0), Ordering::Relaxed);
+        shared.bytes.fetch_add(u64::try_from(length).unwrap_or(0), Ordering::Relaxed);
     }
 
     from.shutdown(Shutdown::Both).ok();

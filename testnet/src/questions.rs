@@ -87,10 +87,10 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
         None => ask_made_up(&std::env::current_exe()?, questions.as_deref())?,
     };
 
-    for (question, found) in &scores.missed {
+    for (question, titles) in &scores.missed {
         crate::print(question);
         if arguments.missed {
-            for title in found.iter().take(3) {
+            for title in titles.iter().take(3) {
                 crate::print(&format!("    {title}"));
             }
         }
@@ -117,14 +117,17 @@ pub fn ask_made_up(program: &Path, questions: Option<&str>) -> anyhow::Result<Sc
     cluster.start_all()?;
     cluster.wait_for(0, "the node to respond", |_| true)?;
     let client = cluster.members.first().context("the cluster has too few nodes")?.client.clone();
-    let datasets = up::import(&client, &catalogue()?)?.datasets;
+    let datasets = up::import(&client, &fictional_catalogue()?)?.datasets;
     cluster.wait_for_agreement(datasets)?;
     for line in TABLES.lines().filter(|line| !line.starts_with('#')) {
         let value = share_table(&client, line)?;
         let query = SearchQuery { words: value.to_owned(), ..SearchQuery::default() };
-        let is_found = |json: &str| values(json).iter().any(|found| found["value"] == value);
-        let what = format!("the value {value} to be searchable");
-        cluster.wait_for(0, &what, |_| client.search(&query).is_ok_and(|it| is_found(&it.json)))?;
+        let has_value =
+            |json: &str| matching_cell_values(json).iter().any(|cell| cell["value"] == value);
+        let condition = format!("the value {value} to be searchable");
+        cluster.wait_for(0, &condition, |_| {
+            client.search(&query).is_ok_and(|page| has_value(&page.json))
+        })?;
     }
     score_questions(&client, questions.unwrap_or(QUESTIONS))
 }
@@ -146,11 +149,13 @@ fn share_table<'a>(client: &Client, line: &'a str) -> anyhow::Result<&'a str> {
         None,
         upload,
     )?;
-    rows.split('\t').nth(1).and_then(|row| row.split(';').next()).context("a table has no rows")
+    let first_row = rows.split('\t').nth(1);
+    let first_value = first_row.and_then(|row| row.split(';').next());
+    first_value.context("a table has no rows")
 }
 
 /// Returns the matching cell values in a page of results.
-fn values(json: &str) -> Vec<Value> {
+fn matching_cell_values(json: &str) -> Vec<Value> {
     let page: Value = serde_json::from_str(json).unwrap_or_default();
     page["values"].as_array().cloned().unwrap_or_default()
 }
@@ -158,21 +163,24 @@ fn values(json: &str) -> Vec<Value> {
 /// Searches for each question, and checks whether a hit has the expected title and cell value.
 fn score_questions(client: &Client, questions: &str) -> anyhow::Result<Scores> {
     let mut scores = Scores::default();
-    let mut is_plain = false;
+    let mut is_in_keyword_section = false;
     for (number, line) in (1..).zip(questions.lines()) {
-        is_plain |= line.starts_with(KEYWORDS_MARKER);
+        is_in_keyword_section |= line.starts_with(KEYWORDS_MARKER);
         if line.starts_with('#') || line.trim().is_empty() {
             continue;
         }
 
         let cells: Vec<&str> = line.split('\t').map(str::trim).collect();
-        let [question, answer, ref more @ ..] = cells[..] else {
+        let [question, expected_title, ref optional_cells @ ..] = cells[..] else {
             anyhow::bail!("line {number} has no tab before the expected title");
         };
-        let rank = more.first().filter(|rank| !rank.is_empty()).map(|rank| rank.parse::<usize>());
+        let rank = optional_cells
+            .first()
+            .filter(|rank| !rank.is_empty())
+            .map(|rank| rank.parse::<usize>());
         let rank = rank.transpose().with_context(|| format!("invalid rank on line {number}"))?;
-        let answer =
-            Regex::new(answer).with_context(|| format!("invalid pattern on line {number}"))?;
+        let expected_title = Regex::new(expected_title)
+            .with_context(|| format!("invalid pattern on line {number}"))?;
 
         let query = SearchQuery {
             words: question.to_owned(),
@@ -180,24 +188,26 @@ fn score_questions(client: &Client, questions: &str) -> anyhow::Result<Scores> {
             ..SearchQuery::default()
         };
         let page = client.search(&query)?;
-        let found = page.value.datasets;
-        let values = values(&page.json);
+        let hits = page.value.datasets;
+        let values = matching_cell_values(&page.json);
 
         let has_value = |hit: &DatasetSummary, value: &str| {
             let id = hit.id.to_string();
-            values.iter().any(|found| found["dataset"] == id && found["value"] == value)
+            values.iter().any(|cell| cell["dataset"] == id && cell["value"] == value)
         };
-        let is_answered = found.iter().take(rank.unwrap_or(HITS_EXAMINED)).any(|hit| {
-            hit.title.iter().any(|title| answer.is_match(&title.text))
-                && more.get(1).is_none_or(|value| has_value(hit, value))
-        });
+        let expected_value = optional_cells.get(1);
+        let is_correct = |hit: &DatasetSummary| {
+            let has_title = hit.title.iter().any(|title| expected_title.is_match(&title.text));
+            has_title && expected_value.is_none_or(|value| has_value(hit, value))
+        };
+        let is_answered = hits.iter().take(rank.unwrap_or(HITS_EXAMINED)).any(is_correct);
 
-        let score = if is_plain { &mut scores.plain } else { &mut scores.questions };
+        let score = if is_in_keyword_section { &mut scores.plain } else { &mut scores.questions };
         score.asked += 1;
         if is_answered {
             score.answered += 1;
         } else {
-            let titles = found.iter().filter_map(|hit| Some(hit.title.first()?.text.clone()));
+            let titles = hits.iter().filter_map(|hit| Some(hit.title.first()?.text.clone()));
             scores.missed.push((question.to_owned(), titles.collect()));
         }
     }
@@ -205,7 +215,7 @@ fn score_questions(client: &Client, questions: &str) -> anyhow::Result<Scores> {
 }
 
 /// Returns the fictional datasets as a Turtle catalogue.
-fn catalogue() -> anyhow::Result<String> {
+fn fictional_catalogue() -> anyhow::Result<String> {
     let mut turtle = String::from(
         "@prefix dcat: <http://www.w3.org/ns/dcat#> .\n\
          @prefix dcterms: <http://purl.org/dc/terms/> .\n\

@@ -46,7 +46,7 @@ pub(crate) const HEALED_WITHIN: Duration =
 pub struct Arguments {
     /// Run this scenario
     #[arg(required_unless_present_any = ["all", "list"])]
-    #[arg(value_parser = PossibleValuesParser::new(names()))]
+    #[arg(value_parser = PossibleValuesParser::new(scenario_names()))]
     name: Option<String>,
     /// Run all scenarios in sequence
     #[arg(long, conflicts_with_all = ["name", "list"])]
@@ -183,7 +183,7 @@ impl Report {
 
     /// Records a duration in seconds, as `{name}_s`.
     pub fn measure_time(&mut self, name: &str, time: Duration) {
-        self.measure(&format!("{name}_s"), rounded(time));
+        self.measure(&format!("{name}_s"), rounded_seconds(time));
     }
 
     /// Records the minimum, median and maximum of some durations in milliseconds, as `{name}_ms`.
@@ -207,7 +207,7 @@ fn millis(time: Duration) -> Value {
 }
 
 /// Returns a duration in seconds, rounded to two decimals.
-fn rounded(time: Duration) -> f64 {
+fn rounded_seconds(time: Duration) -> f64 {
     (time.as_secs_f64() * 100.0).round() / 100.0
 }
 
@@ -225,7 +225,7 @@ struct ScenarioResult<'a> {
 /// Runs the selected scenarios, and fails if any of them failed.
 pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     if arguments.list {
-        for name in names() {
+        for name in scenario_names() {
             crate::print(&format!(
                 "{:<10} {}",
                 name.get_name(),
@@ -245,24 +245,30 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
         inside: arguments.inside,
     };
 
-    let all = || names().map(|name| name.get_name().to_owned()).collect();
+    let selected: Vec<String> = match &arguments.name {
+        Some(name) => vec![name.clone()],
+        None => scenario_names().map(|name| name.get_name().to_owned()).collect(),
+    };
+
     let mut failed = Vec::new();
-    for name in arguments.name.clone().map_or_else(all, |name| vec![name]) {
+    for name in selected {
         let mut report = Report::default();
         let outcome = match Scenario::from_str(&name, false) {
             Ok(scenario) => play(scenario, &options, &mut report),
             Err(_) => hubs::play(&options, arguments.shape, &mut report),
         };
         print_result(&name, &report, &outcome, arguments.json)?;
-        failed.extend(outcome.is_err().then_some(name));
+        if outcome.is_err() {
+            failed.push(name);
+        }
     }
 
     if failed.is_empty() { Ok(()) } else { bail!("these scenarios failed: {}", failed.join(", ")) }
 }
 
 /// Returns the names of all scenarios. [`Scenario`] cannot grow, because programs match on it.
-fn names() -> impl Iterator<Item = PossibleValue> {
-    let released = Scenario::value_variants().iter().map(|scenario| scenario.named());
+fn scenario_names() -> impl Iterator<Item = PossibleValue> {
+    let released = Scenario::value_variants().iter().map(|scenario| scenario.possible_value());
     released.chain([PossibleValue::new(hubs::NAME).help(hubs::HELP)])
 }
 
@@ -285,16 +291,16 @@ pub fn play(scenario: Scenario, options: &Options, report: &mut Report) -> anyho
 }
 
 impl Scenario {
-    fn named(self) -> PossibleValue {
+    fn possible_value(self) -> PossibleValue {
         self.to_possible_value().expect("no scenario is hidden")
     }
 
     fn name(self) -> String {
-        self.named().get_name().to_owned()
+        self.possible_value().get_name().to_owned()
     }
 
     fn help(self) -> String {
-        self.named().get_help().map_or_default(ToString::to_string)
+        self.possible_value().get_help().map_or_default(ToString::to_string)
     }
 }
 
@@ -304,20 +310,20 @@ fn print_result(
     outcome: &anyhow::Result<Outcome>,
     json: bool,
 ) -> anyhow::Result<()> {
-    let (word, reason) = match outcome {
+    let (verdict, reason) = match outcome {
         Ok(Outcome::Passed) => ("passed", None),
         Ok(Outcome::Skipped(why)) => ("skipped", Some(why.clone())),
         Err(error) => ("failed", Some(format!("{error:#}"))),
     };
-    let seconds = rounded(report.begun.elapsed());
+    let seconds = rounded_seconds(report.begun.elapsed());
     if json {
         let measured = &report.measured;
-        let result = ScenarioResult { scenario: name, outcome: word, reason, seconds, measured };
+        let result = ScenarioResult { scenario: name, outcome: verdict, reason, seconds, measured };
         crate::print(&serde_json::to_string(&result)?);
         return Ok(());
     }
     let reason = reason.map_or(String::new(), |reason| format!(": {reason}"));
-    let mut text = format!("{name}: {word} after {seconds:.1} s{reason}");
+    let mut text = format!("{name}: {verdict} after {seconds:.1} s{reason}");
     for (name, value) in &report.measured {
         write!(text, "\n  {name:<28} {value}")?;
     }

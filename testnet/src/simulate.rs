@@ -136,7 +136,7 @@ pub fn run(arguments: &Arguments) -> anyhow::Result<()> {
     arguments.for_each_seed(|seed| {
         let mut simulation = arguments.simulation(seed, &faults);
         let result = simulation.run();
-        let line = line(seed, &result);
+        let line = describe_run(seed, &result);
         if !arguments.quiet || result.is_err() {
             crate::print(&line);
         }
@@ -159,16 +159,16 @@ impl Arguments {
             bail!("no seeds to run: --seeds must be at least 1");
         }
         let cores = || std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
-        let next = AtomicU64::new(0);
+        let next_offset = AtomicU64::new(0);
         std::thread::scope(|scope| {
             for _ in 0..self.jobs.map_or_else(cores, usize::from) {
                 scope.spawn(|| {
                     loop {
-                        let number = next.fetch_add(1, Ordering::Relaxed);
-                        if number >= self.seeds {
+                        let offset = next_offset.fetch_add(1, Ordering::Relaxed);
+                        if offset >= self.seeds {
                             break;
                         }
-                        run(self.from.saturating_add(number));
+                        run(self.from.saturating_add(offset));
                     }
                 });
             }
@@ -186,7 +186,10 @@ impl Arguments {
 fn run_hubs(arguments: &Arguments, agencies: u16) -> anyhow::Result<()> {
     /// Twice the dishonest hubs: a publisher may meet them all, and then a reader.
     const ROTATIONS_MAX: usize = 6;
-    let (first, count) = arguments.seed.map_or((arguments.from, arguments.seeds), |seed| (seed, 1));
+    let (first, count) = match arguments.seed {
+        Some(seed) => (seed, 1),
+        None => (arguments.from, arguments.seeds),
+    };
     for seed in first..first.saturating_add(count) {
         match Simulation::with_hubs(seed, agencies.into()).run_with_hubs(ROTATIONS_MAX) {
             Ok((leaves, rotations)) => crate::print(&format!(
@@ -202,7 +205,7 @@ fn run_hubs(arguments: &Arguments, agencies: u16) -> anyhow::Result<()> {
 
 /// Simulates councils alone, without replication.
 fn run_councils(arguments: &Arguments) -> anyhow::Result<()> {
-    let runs = |seed| {
+    let simulations_of_seed = |seed| {
         [
             ("the lasting rules", council::Simulation::lasting(seed, None)),
             ("the rules of release 0.2.0", council::Simulation::new(seed)),
@@ -210,7 +213,7 @@ fn run_councils(arguments: &Arguments) -> anyhow::Result<()> {
     };
 
     if let Some(seed) = arguments.seed {
-        for (rules, simulation) in runs(seed) {
+        for (rules, simulation) in simulations_of_seed(seed) {
             let mut simulation = if arguments.quiet { simulation } else { simulation.traced() };
             let result = simulation.run();
             for line in simulation.trace() {
@@ -223,15 +226,15 @@ fn run_councils(arguments: &Arguments) -> anyhow::Result<()> {
     }
 
     let tally = Mutex::new(council::Tally::default());
-    let broken = AtomicU64::new(0);
+    let failures = AtomicU64::new(0);
     arguments.for_each_seed(|seed| {
-        let result = runs(seed).into_iter().try_for_each(|(_, mut simulation)| {
-            let happened = simulation.run()?;
-            tally.lock().unwrap_or_else(std::sync::PoisonError::into_inner).add(&happened);
+        let result = simulations_of_seed(seed).into_iter().try_for_each(|(_, mut simulation)| {
+            let run_tally = simulation.run()?;
+            tally.lock().unwrap_or_else(std::sync::PoisonError::into_inner).add(&run_tally);
             Ok::<_, council::Failure>(())
         });
         if let Err(failure) = result {
-            broken.fetch_add(1, Ordering::Relaxed);
+            failures.fetch_add(1, Ordering::Relaxed);
             crate::print(&failure.to_string());
         }
     })?;
@@ -244,9 +247,9 @@ fn run_councils(arguments: &Arguments) -> anyhow::Result<()> {
         }
     }
 
-    match broken.into_inner() {
+    match failures.into_inner() {
         0 => crate::print(&format!("{} seeds from {} pass", arguments.seeds, arguments.from)),
-        broken => bail!("{broken} of {} councils violated an invariant", arguments.seeds),
+        failures => bail!("{failures} of {} councils violated an invariant", arguments.seeds),
     }
     Ok(())
 }
@@ -259,13 +262,13 @@ fn replay(seed: u64, mut simulation: Simulation, quiet: bool) -> anyhow::Result<
     for line in simulation.trace() {
         crate::print(line);
     }
-    crate::print(&line(seed, &result));
+    crate::print(&describe_run(seed, &result));
     result?;
     crate::print(&format!("losses outside recovery's guarantee: {}", simulation.losses()));
     Ok(())
 }
 
-fn line(seed: u64, result: &Result<Outcome, Failure>) -> String {
+fn describe_run(seed: u64, result: &Result<Outcome, Failure>) -> String {
     match result {
         Ok(outcome) => format!(
             "seed {seed}: run {}, root {}, healed after {:.1} s, {} records, {} messages, {} lost, \
@@ -314,40 +317,44 @@ impl Summary {
     }
 
     fn print(&self, took: Duration) {
-        let mut healed = self.healed.clone();
-        healed.sort_unstable();
+        let mut convergence_times = self.healed.clone();
+        convergence_times.sort_unstable();
         let seconds = |duration: Option<&Duration>| duration.map_or(0.0, Duration::as_secs_f64);
-        let broken = |violation| self.broken.get(&violation).copied().unwrap_or(0);
+        let violation_count = |violation| self.broken.get(&violation).copied().unwrap_or(0);
         let tally = &self.tally;
-        let seeds = self.broken.values().sum::<u64>() + u64::try_from(healed.len()).unwrap_or(0);
+        let seeds =
+            self.broken.values().sum::<u64>() + u64::try_from(convergence_times.len()).unwrap_or(0);
 
         let mut rows: Vec<(String, String)> = [
             ("seeds", seeds.to_string()),
             ("messages", self.messages.to_string()),
             ("publications acknowledged", tally.acknowledged.to_string()),
             ("honest publications refused", tally.refused.to_string()),
-            ("time to converge, median", format!("{:.1} s", seconds(healed.get(healed.len() / 2)))),
-            ("time to converge, maximum", format!("{:.1} s", seconds(healed.last()))),
+            (
+                "time to converge, median",
+                format!("{:.1} s", seconds(convergence_times.get(convergence_times.len() / 2))),
+            ),
+            ("time to converge, maximum", format!("{:.1} s", seconds(convergence_times.last()))),
             ("dishonest peers blamed", tally.blames.to_string()),
             ("dishonest peers cut off", tally.cut_offs.to_string()),
             ("dishonest peers throttled", tally.throttled.to_string()),
             ("honest peers throttled", tally.honest_throttled.to_string()),
             ("forks reported", tally.forks.to_string()),
-            ("omissions", broken(Violation::Omission).to_string()),
+            ("omissions", violation_count(Violation::Omission).to_string()),
             ("answers that recovery relied on", self.witnesses.to_string()),
             ("losses outside recovery's guarantee", self.losses.to_string()),
             ("seeds with such losses", self.seeds_with_losses.to_string()),
-            ("forged records accepted", broken(Violation::Forged).to_string()),
-            ("heads rolled back", broken(Violation::RolledBack).to_string()),
-            ("removed records resurrected", broken(Violation::Resurrected).to_string()),
-            ("positions signed twice", broken(Violation::SignedTwice).to_string()),
-            ("honest peers blamed", broken(Violation::HonestBlamed).to_string()),
-            ("forks misreported or missed", broken(Violation::Fork).to_string()),
-            ("nodes unable to publish again", broken(Violation::Stuck).to_string()),
-            ("divergences on honest agencies", broken(Violation::Diverged).to_string()),
-            ("divergences on dishonest agencies", broken(Violation::Torn).to_string()),
-            ("membership violations", broken(Violation::Intruded).to_string()),
-            ("livelocks", broken(Violation::Livelock).to_string()),
+            ("forged records accepted", violation_count(Violation::Forged).to_string()),
+            ("heads rolled back", violation_count(Violation::RolledBack).to_string()),
+            ("removed records resurrected", violation_count(Violation::Resurrected).to_string()),
+            ("positions signed twice", violation_count(Violation::SignedTwice).to_string()),
+            ("honest peers blamed", violation_count(Violation::HonestBlamed).to_string()),
+            ("forks misreported or missed", violation_count(Violation::Fork).to_string()),
+            ("nodes unable to publish again", violation_count(Violation::Stuck).to_string()),
+            ("divergences on honest agencies", violation_count(Violation::Diverged).to_string()),
+            ("divergences on dishonest agencies", violation_count(Violation::Torn).to_string()),
+            ("membership violations", violation_count(Violation::Intruded).to_string()),
+            ("livelocks", violation_count(Violation::Livelock).to_string()),
             ("time taken", format!("{:.1} s", took.as_secs_f64())),
         ]
         .map(|(name, value)| (name.to_owned(), value))

@@ -31,27 +31,27 @@ pub(super) fn settle(system: &System, model: &mut Model) -> anyhow::Result<()> {
     let running = (0..model.nodes.len()).filter(|node| model.nodes[*node].is_running());
     let checks: Vec<Check<'_>> = running.map(|node| Check { system, model, node }).collect();
     let stages = [
-        Check::redacted_cells,
-        Check::own_files,
-        Check::local_state,
-        Check::tokens,
-        Check::titles,
-        Check::other_files,
-        Check::redirects,
-        Check::author,
-        Check::notices,
-        Check::combined_table,
-        Check::multi_file_tables,
-        Check::listings,
-        Check::figures,
-        Check::summary,
-        Check::routes,
-        Check::held_editions,
-        Check::data_folder,
+        Check::check_redacted_cells,
+        Check::check_own_files,
+        Check::check_local_state,
+        Check::check_tokens,
+        Check::check_titles,
+        Check::check_other_files,
+        Check::check_redirects,
+        Check::check_author,
+        Check::check_notices,
+        Check::check_combined_table,
+        Check::check_multi_file_tables,
+        Check::check_listings,
+        Check::check_figures,
+        Check::check_summary,
+        Check::check_routes,
+        Check::check_held_editions,
+        Check::check_data_folder,
         // A removal that has only now arrived may have taken other rows with it.
-        Check::combined_table,
-        Check::confirmations,
-        Check::problems,
+        Check::check_combined_table,
+        Check::check_confirmations,
+        Check::check_problems,
     ];
     stages.into_iter().try_for_each(|stage| checks.iter().copied().try_for_each(stage))
 }
@@ -63,8 +63,11 @@ pub(super) fn follow_restored_jobs(system: &System, model: &mut Model) -> anyhow
         if let Some(Job::Behind { export, .. }) = agency.local.job
             && agency.is_running()
         {
-            let path = Check { system, model, node }.file_path(node, 0, &agency.job_file().name);
-            if system.apis[node].get(&path)?.body == model.editions[export].text().as_bytes() {
+            let check = Check { system, model, node };
+            let path = check.file_path(node, 0, &agency.job_file().name);
+            let served = system.apis[node].get(&path)?.body;
+            let has_published_export = served == model.editions[export].text().as_bytes();
+            if has_published_export {
                 model.catch_up(node);
             }
         }
@@ -78,7 +81,7 @@ impl Check<'_> {
     }
 
     /// Returns whether this node must have a publisher's latest records.
-    fn is_current(self, publisher: usize) -> bool {
+    fn has_latest_records_of(self, publisher: usize) -> bool {
         let agency = &self.model.nodes[publisher];
         publisher == self.node
             || (agency.standing == Standing::Member
@@ -90,7 +93,7 @@ impl Check<'_> {
     fn has_records(self, publisher: usize) -> bool {
         let agency = &self.model.nodes[publisher];
         if agency.standing != Standing::Revoked {
-            return self.is_current(publisher);
+            return self.has_latest_records_of(publisher);
         }
         agency.is_kept
             && agency.current_at.contains(&self.node)

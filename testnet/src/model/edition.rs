@@ -82,13 +82,13 @@ impl Edition {
         }
         let Some((_, rows)) = text.split_once('\n') else { return text };
 
-        let secret = marker(REDACTED);
+        let redacted_cell = marker(REDACTED);
         let rows = rows.lines().map(|row| match row.strip_prefix("Plats 1") {
-            Some(amount) => format!("{secret}{amount};121212-1212;{secret}\n"),
-            None => format!("{row};556036-0793;{secret}\n"),
+            Some(amount) => format!("{redacted_cell}{amount};121212-1212;{redacted_cell}\n"),
+            None => format!("{row};556036-0793;{redacted_cell}\n"),
         });
-        let name = if self.shape == Shape::Private { "supplier" } else { "name" };
-        format!("{name};amount;number;note\n{}", rows.collect::<String>())
+        let first_column = if self.shape == Shape::Private { "supplier" } else { "name" };
+        format!("{first_column};amount;number;note\n{}", rows.collect::<String>())
     }
 
     /// Returns the hash by which the API names the edition while it is held.
@@ -125,24 +125,24 @@ pub fn marker(id: EditionId) -> String {
 
 /// Returns the editions whose markers are in these bytes, or in a Zstandard frame among them.
 pub fn markers(bytes: &[u8]) -> BTreeSet<EditionId> {
-    let mut found = BTreeSet::new();
-    let mut rest = bytes;
-    while let [first, tail @ ..] = rest {
-        if *first == b'z' && rest.starts_with(MARKER.as_bytes()) {
-            let digits = rest[MARKER.len()..].get(..MARKER_DIGITS).unwrap_or_default();
-            found.extend(String::from_utf8_lossy(digits).parse::<EditionId>());
+    let mut editions = BTreeSet::new();
+    let mut remaining = bytes;
+    while let [first, tail @ ..] = remaining {
+        if *first == b'z' && remaining.starts_with(MARKER.as_bytes()) {
+            let digits = remaining[MARKER.len()..].get(..MARKER_DIGITS).unwrap_or_default();
+            editions.extend(String::from_utf8_lossy(digits).parse::<EditionId>());
         } else if *first == ZSTD_MAGIC[0]
-            && rest.starts_with(&ZSTD_MAGIC)
-            && let Ok(frame) = zstd::Decoder::with_dictionary(rest, DICTIONARY)
+            && remaining.starts_with(&ZSTD_MAGIC)
+            && let Ok(frame) = zstd::Decoder::with_dictionary(remaining, DICTIONARY)
         {
             let mut unpacked = Vec::new();
             // Bytes that were decoded before an error count too.
             drop(frame.single_frame().read_to_end(&mut unpacked));
-            found.extend(markers(&unpacked));
+            editions.extend(markers(&unpacked));
         }
-        rest = tail;
+        remaining = tail;
     }
-    found
+    editions
 }
 
 /// Returns the files in or below a path. A file that disappears meanwhile is left out.

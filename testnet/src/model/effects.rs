@@ -1,6 +1,6 @@
 //! The effect of each operation on the model, as the manual describes it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::edition::{Edition, EditionId, Shape};
 use super::operation::{DATASETS, FILES, Kind, Operation};
@@ -33,20 +33,20 @@ impl Model {
     /// Records that a restored job has published the edition in its export.
     pub fn catch_up(&mut self, node: usize) {
         if let Some(Job::Behind { export, .. }) = self.nodes[node].local.job {
-            self.share(Operation::new(Kind::Run, [node, 0, 0]), export, false);
+            self.make_newest_edition(Operation::new(Kind::Run, [node, 0, 0]), export, false);
             self.nodes[node].local.job = Some(Job::Doubtful);
         }
     }
 
     fn forget_withdrawals(&mut self, Operation { kind, node, .. }: Operation) {
-        for (index, agency) in self.nodes.iter().enumerate() {
+        for (node_index, agency) in self.nodes.iter().enumerate() {
             let forgets = matches!(kind, Kind::WrongYear | Kind::BackUpAhead)
-                || (kind == Kind::Move && index == node);
-            for (dataset, data) in agency.catalogue.datasets.iter().enumerate() {
-                if data.is_listed() {
-                    self.forgotten.remove(&(index, dataset));
+                || (kind == Kind::Move && node_index == node);
+            for (dataset_index, state) in agency.catalogue.datasets.iter().enumerate() {
+                if state.is_listed() {
+                    self.forgotten.remove(&(node_index, dataset_index));
                 } else if forgets {
-                    self.forgotten.insert((index, dataset));
+                    self.forgotten.insert((node_index, dataset_index));
                 }
             }
         }
@@ -58,17 +58,18 @@ impl Model {
         let remaining = kept_editions(&node.catalogue);
         node.local.spared.retain(|edition| remaining.contains(edition));
 
-        if node.catalogue.datasets != before.catalogue.datasets
+        let has_new_records = node.catalogue.datasets != before.catalogue.datasets
             || node.catalogue.harvested != before.catalogue.harvested
-            || node.catalogue.notice != before.catalogue.notice
-        {
+            || node.catalogue.notice != before.catalogue.notice;
+        if has_new_records {
             node.current_at = BTreeSet::from([index]);
         }
         // No other node holds replicas of the hub's files, so a restore would lose the later ones.
         let has_new_edition =
             !kept_editions(&node.catalogue).is_subset(&kept_editions(&before.catalogue));
         let is_hub = index == HUB && self.nodes.len() > 1;
-        if is_hub && has_new_edition && !matches!(kind, Kind::Restore | Kind::RollBack) {
+        let has_gone_back = matches!(kind, Kind::Restore | Kind::RollBack);
+        if is_hub && has_new_edition && !has_gone_back {
             self.nodes[index].backup = None;
         }
     }
@@ -93,21 +94,15 @@ impl Model {
                 dataset.access = if is_restricted { Access::Restricted } else { Access::Withdrawn };
                 for file in 0..FILES.len() {
                     let target = Operation { file, ..operation };
-                    let past = self.file(target).past.clone();
-                    self.take_away(target, &past, Reason::Closed);
+                    let past = self.file_mut(target).past.clone();
+                    self.make_secret(target, &past, Reason::Closed);
                 }
             }
             Kind::EmptyTrash => {
                 let files =
                     node.catalogue.datasets.iter_mut().flat_map(|dataset| &mut dataset.files);
                 files.for_each(|file| file.trashed.clear());
-                for dataset in 0..DATASETS.len() {
-                    if self.nodes[operation.node].catalogue.datasets[dataset].is_closed() {
-                        for file in 0..FILES.len() {
-                            self.empty_trash(Operation { dataset, file, ..operation });
-                        }
-                    }
-                }
+                self.empty_trash_of_closed_datasets(operation);
             }
             Kind::Harvest => {
                 node.local.source = Some(Source::Intact);
@@ -127,6 +122,16 @@ impl Model {
         }
     }
 
+    fn empty_trash_of_closed_datasets(&mut self, operation: Operation) {
+        for dataset in 0..DATASETS.len() {
+            if self.nodes[operation.node].catalogue.datasets[dataset].is_closed() {
+                for file in 0..FILES.len() {
+                    self.empty_trash(Operation { dataset, file, ..operation });
+                }
+            }
+        }
+    }
+
     fn hand_over(&mut self, operation: Operation) {
         let successor = self.successor(operation.node);
         let is_redacted = operation.dataset == 0 && self.nodes[operation.node].redacts();
@@ -135,8 +140,8 @@ impl Model {
         copy.origin.get_or_insert(operation.node);
         copy.lacks_rules |= is_redacted;
         original.access = Access::HandedOver;
-        for (file, left) in copy.files.iter_mut().zip(&mut original.files) {
-            file.past = left.editions.drain(..).collect();
+        for (file, original_file) in copy.files.iter_mut().zip(&mut original.files) {
+            file.past = original_file.editions.drain(..).collect();
             file.is_chosen = true;
             file.is_corrected = !file.editions.is_empty();
             for edition in &file.editions {
@@ -145,7 +150,7 @@ impl Model {
         }
         self.nodes[successor].catalogue.datasets[operation.dataset] = copy;
         self.nodes[successor].local.may_need_review = true;
-        self.take_away(operation, &BTreeSet::new(), Reason::Closed);
+        self.make_secret(operation, &BTreeSet::new(), Reason::Closed);
     }
 
     fn apply_to_files(&mut self, operation: Operation) {
@@ -157,57 +162,57 @@ impl Model {
             }
             Kind::Upload | Kind::Rename | Kind::Nightly => {
                 if operation.kind == Kind::Rename {
-                    self.file(operation).name =
+                    self.file_mut(operation).name =
                         format!("{}-{}.csv", FILES[operation.file], self.serial);
                 }
                 let edition = self.make_edition(operation, Shape::Whole);
-                self.share(operation, edition, true);
-                self.file(operation).is_corrected = true;
+                self.make_newest_edition(operation, edition, true);
+                self.file_mut(operation).is_corrected = true;
             }
             Kind::UploadPage => {
                 let edition = self.make_edition(operation, Shape::Page);
                 self.keep_private(operation.node, edition, Reason::Unpublished);
             }
             Kind::Revert => {
-                let editions = &mut self.file(operation).editions;
+                let editions = &mut self.file_mut(operation).editions;
                 let previous = editions.remove(editions.len() - 2);
-                self.share(operation, previous, true);
+                self.make_newest_edition(operation, previous, true);
             }
             Kind::Expire => {
                 for _ in 0..EDITIONS_KEPT {
                     let edition = self.make_edition(operation, Shape::Whole);
-                    self.share(operation, edition, true);
+                    self.make_newest_edition(operation, edition, true);
                 }
             }
             Kind::Keep => {
-                let newest = self.file(operation).editions.last().copied();
+                let newest = self.file_mut(operation).editions.last().copied();
                 self.nodes[operation.node].local.spared.extend(newest);
             }
             Kind::StopKeeping => {
-                let file = self.file(operation).clone();
+                let file = self.file_mut(operation).clone();
                 let node = &mut self.nodes[operation.node];
                 node.local.spared.remove(&node.spared_in(&file)[0]);
             }
             Kind::Remove => self.remove(operation, Reason::Removed),
             Kind::Trash => {
-                let file = self.file(operation);
+                let file = self.file_mut(operation);
                 file.trashed.clone_from(&file.editions);
                 file.trashed_name.clone_from(&file.name);
                 self.remove(operation, Reason::Trashed);
             }
             Kind::Untrash => {
-                for edition in std::mem::take(&mut self.file(operation).trashed) {
+                for edition in std::mem::take(&mut self.file_mut(operation).trashed) {
                     self.nodes[operation.node].catalogue.secrets.remove(&edition);
-                    self.share(operation, edition, true);
+                    self.make_newest_edition(operation, edition, true);
                 }
             }
             Kind::Erase => self.erase(operation),
             Kind::EraseEdition => {
-                let file = self.file(operation);
+                let file = self.file_mut(operation);
                 let newest = BTreeSet::from_iter(file.editions.pop());
                 file.past.retain(|edition| !newest.contains(edition));
                 file.is_chosen = true;
-                self.take_away(operation, &newest, Reason::Erased);
+                self.make_secret(operation, &newest, Reason::Erased);
             }
             _ => {}
         }
@@ -240,7 +245,7 @@ impl Model {
                 };
                 let edition = self.write_export(index, shape);
                 self.keep_private(index, edition, Reason::Unpublished);
-                self.file(operation).past.insert(edition);
+                self.file_mut(operation).past.insert(edition);
                 self.nodes[index].local.held = Some(Held::Waiting(edition));
             }
             Kind::RunMissing => {
@@ -253,7 +258,7 @@ impl Model {
                 if let Some(Held::Waiting(edition)) = self.nodes[index].local.held {
                     self.nodes[index].catalogue.secrets.remove(&edition);
                     self.nodes[index].accepted_holds += 1;
-                    self.share(operation, edition, true);
+                    self.make_newest_edition(operation, edition, true);
                 }
             }
             Kind::Redact => self.nodes[index].rules = Rules::First,
@@ -299,13 +304,18 @@ impl Model {
         let loses_writes = operation.kind == Kind::Kill
             || (operation.kind == Kind::Stop && self.nodes[index].disk == Disk::Full);
         if loses_writes {
-            for publisher in (0..self.nodes.len()).filter(|publisher| *publisher != index) {
-                let agency = &mut self.nodes[publisher];
-                agency.current_at.remove(&index);
-                let secrets = agency.catalogue.secrets.values_mut();
-                for secret in secrets.filter(|secret| secret.reason >= Reason::Superseded) {
-                    secret.reached.remove(&index);
-                }
+            self.lose_unflushed_records(index);
+        }
+    }
+
+    fn lose_unflushed_records(&mut self, index: usize) {
+        for publisher in (0..self.nodes.len()).filter(|publisher| *publisher != index) {
+            let agency = &mut self.nodes[publisher];
+            agency.current_at.remove(&index);
+
+            let secrets = agency.catalogue.secrets.values_mut();
+            for secret in secrets.filter(|secret| secret.reason >= Reason::Superseded) {
+                secret.reached.remove(&index);
             }
         }
     }
@@ -361,21 +371,24 @@ impl Model {
                     node.freeze(Standing::Moved);
                 }
             }
-            Kind::NextMonth | Kind::CloseMonth => {
-                self.has_changed_month = true;
-                for index in 0..self.nodes.len() {
-                    let claimed = self.claimed_datasets(index);
-                    let catalogue = &mut self.nodes[index].catalogue;
-                    let own =
-                        claimed + catalogue.datasets.iter().filter(|data| data.is_listed()).count();
-                    catalogue.last_month = match catalogue.harvested {
-                        Harvested::Never | Harvested::Dropped => Some(own),
-                        Harvested::Listed(_) => Some(own + 1),
-                        Harvested::Unknown => None,
-                    };
-                }
-            }
+            Kind::NextMonth | Kind::CloseMonth => self.end_month(),
             _ => {}
+        }
+    }
+
+    /// Records how many datasets each agency has at the end of the month.
+    fn end_month(&mut self) {
+        self.has_changed_month = true;
+        for index in 0..self.nodes.len() {
+            let claimed = self.claimed_datasets(index);
+            let catalogue = &mut self.nodes[index].catalogue;
+            let listed = catalogue.datasets.iter().filter(|dataset| dataset.is_listed()).count();
+
+            catalogue.last_month = match catalogue.harvested {
+                Harvested::Never | Harvested::Dropped => Some(claimed + listed),
+                Harvested::Listed(_) => Some(claimed + listed + 1),
+                Harvested::Unknown => None,
+            };
         }
     }
 
@@ -386,13 +399,13 @@ impl Model {
         }
     }
 
-    fn file(&mut self, target: Operation) -> &mut File {
+    fn file_mut(&mut self, target: Operation) -> &mut File {
         &mut self.nodes[target.node].catalogue.datasets[target.dataset].files[target.file]
     }
 
     fn make_edition(&mut self, target: Operation, shape: Shape) -> EditionId {
         let id = self.editions.len();
-        let name = self.file(target).name.clone();
+        let name = self.file_mut(target).name.clone();
         let Operation { node: publisher, dataset, file, .. } = target;
         let is_redacted = self.nodes[publisher].redacts() && dataset == 0;
         let masks_more = is_redacted && self.nodes[publisher].rules == Rules::Extended;
@@ -403,10 +416,10 @@ impl Model {
     }
 
     /// Makes an edition the newest of its file, which supersedes a held one.
-    fn share(&mut self, target: Operation, edition: EditionId, is_chosen: bool) {
+    fn make_newest_edition(&mut self, target: Operation, edition: EditionId, is_chosen: bool) {
         // Every edition has other rows, so a redacted file keeps only its newest in public.
         if self.editions[edition].is_redacted {
-            for earlier in std::mem::take(&mut self.file(target).editions) {
+            for earlier in std::mem::take(&mut self.file_mut(target).editions) {
                 let secret =
                     Secret { reason: Reason::Superseded, reached: BTreeSet::from([target.node]) };
                 self.nodes[target.node].catalogue.secrets.insert(earlier, secret);
@@ -414,7 +427,7 @@ impl Model {
         }
 
         let spared = self.nodes[target.node].local.spared.clone();
-        let file = self.file(target);
+        let file = self.file_mut(target);
         file.is_chosen = is_chosen;
         file.is_corrected = false;
         file.past.insert(edition);
@@ -424,7 +437,7 @@ impl Model {
         {
             file.editions.remove(oldest);
         }
-        if target.dataset == 0 && target.file == 0 {
+        if is_job_file(target) {
             self.nodes[target.node].drop_held();
             self.nodes[target.node].local.may_need_review = is_chosen;
         }
@@ -451,18 +464,18 @@ impl Model {
         self.nodes[node].catalogue.secrets.insert(edition, secret);
     }
 
-    fn take_away(&mut self, target: Operation, editions: &BTreeSet<EditionId>, reason: Reason) {
-        let past = self.file(target).past.clone();
+    fn make_secret(&mut self, target: Operation, editions: &BTreeSet<EditionId>, reason: Reason) {
+        let past = self.file_mut(target).past.clone();
         let node = &mut self.nodes[target.node];
         node.frozen.retain(|edition| !past.contains(edition) && !editions.contains(edition));
         for edition in editions {
-            let known = node.catalogue.secrets.get(edition).map(|secret| secret.reason);
-            if known.is_none() || reason > Reason::Closed {
+            let is_secret_already = node.catalogue.secrets.contains_key(edition);
+            if !is_secret_already || reason > Reason::Closed {
                 let secret = Secret { reason, reached: BTreeSet::from([target.node]) };
                 node.catalogue.secrets.insert(*edition, secret);
             }
         }
-        if target.dataset == 0 && target.file == 0 {
+        if is_job_file(target) {
             node.drop_held();
             node.doubt_job();
             node.local.may_need_review = true;
@@ -474,19 +487,19 @@ impl Model {
     }
 
     fn remove(&mut self, target: Operation, reason: Reason) {
-        let file = self.file(target);
+        let file = self.file_mut(target);
         file.editions.clear();
         let past = std::mem::take(&mut file.past);
-        self.take_away(target, &past, reason);
+        self.make_secret(target, &past, reason);
         let job = &mut self.nodes[target.node].local.job;
-        if target.dataset == 0 && target.file == 0 && job.is_some_and(|job| job != Job::Damaged) {
+        if is_job_file(target) && job.is_some_and(|job| job != Job::Damaged) {
             *job = Some(Job::Stopped);
         }
     }
 
     /// Erases everything that has the name which the operation gives.
     fn erase(&mut self, target: Operation) {
-        let file = self.file(target);
+        let file = self.file_mut(target);
         let name = file.name_to_erase().to_owned();
         if file.trashed_name == name {
             file.past.extend(file.trashed.drain(..));
@@ -496,10 +509,10 @@ impl Model {
 
     /// Removes a file's editions from the trash. Held and expired ones are not there.
     fn empty_trash(&mut self, target: Operation) {
-        let file = self.file(target);
+        let file = self.file_mut(target);
         let trashed: BTreeSet<EditionId> = file.editions.drain(..).collect();
         let past = std::mem::take(&mut file.past);
-        self.take_away(target, &trashed, Reason::Removed);
+        self.make_secret(target, &trashed, Reason::Removed);
         let secrets = &mut self.nodes[target.node].catalogue.secrets;
         secrets.retain(|edition, _| trashed.contains(edition) || !past.contains(edition));
     }
@@ -515,7 +528,7 @@ impl Model {
 
     fn run_job(&mut self, index: usize) {
         let edition = self.write_export(index, Shape::Whole);
-        self.share(Operation::new(Kind::Run, [index, 0, 0]), edition, false);
+        self.make_newest_edition(Operation::new(Kind::Run, [index, 0, 0]), edition, false);
         self.nodes[index].local.job = Some(Job::Active);
     }
 
@@ -561,8 +574,9 @@ impl Model {
             if node.local.source.is_some() {
                 node.catalogue.harvested = Harvested::Unknown;
             }
-            let export = node.export().filter(|export| Some(*export) != node.local.last_export);
-            match (node.local.job, export) {
+            let unread_export =
+                node.export().filter(|export| Some(*export) != node.local.last_export);
+            match (node.local.job, unread_export) {
                 (None | Some(Job::Stopped), _) => {}
                 (_, Some(export)) => node.local.job = Some(Job::Behind { export, is_due: false }),
                 (_, None) => node.doubt_job(),
@@ -581,29 +595,20 @@ impl Catalogue {
     /// Leaves in the trash what a restored backup had, in public or in its own trash, and what nobody
     /// has erased since. Peers return only the public files.
     fn keep_only_files_of(&mut self, backup: &Self) {
-        let reason = |edition: &EditionId| self.secrets.get(edition).map(|secret| secret.reason);
-        let mut closed = Vec::new();
+        let reason_of = |edition: &EditionId| self.secrets.get(edition).map(|secret| secret.reason);
+        let mut closed_editions = Vec::new();
 
         for (dataset, saved) in self.datasets.iter_mut().zip(&backup.datasets) {
             let was_closed_since = dataset.is_closed() && dataset != saved;
             for (file, saved) in dataset.files.iter_mut().zip(&saved.files) {
                 if file.trashed != saved.trashed {
-                    let was_public = file.trashed.iter().any(|it| saved.editions.contains(it));
-                    let (editions, name) = if was_public {
-                        (&saved.editions, &saved.name)
-                    } else {
-                        (&saved.trashed, &saved.trashed_name)
-                    };
-                    let is_still_there = editions.iter().any(|it| file.trashed.contains(it));
-                    file.trashed.clone_from(editions);
-                    file.trashed.retain(|it| is_still_there && reason(it) == Some(Reason::Trashed));
-                    file.trashed_name.clone_from(name);
+                    file.restore_trash_from(saved, &self.secrets);
                 }
                 if was_closed_since {
                     file.editions.clone_from(&saved.editions);
-                    file.editions.retain(|it| reason(it) < Some(Reason::Trashed));
+                    file.editions.retain(|edition| reason_of(edition) < Some(Reason::Trashed));
                     file.past = file.editions.iter().copied().collect();
-                    closed.extend(file.editions.iter().copied());
+                    closed_editions.extend(file.editions.iter().copied());
                 }
                 // Only a public file tells its new name.
                 if was_closed_since || file.editions.is_empty() {
@@ -612,9 +617,29 @@ impl Catalogue {
             }
         }
 
-        for edition in closed {
+        for edition in closed_editions {
             self.secrets.entry(edition).and_modify(|secret| secret.reason = Reason::Closed);
         }
+    }
+}
+
+impl File {
+    /// Replaces the trashed editions with the backup's, except those that have left the trash since.
+    fn restore_trash_from(&mut self, saved: &Self, secrets: &BTreeMap<EditionId, Secret>) {
+        let was_public = self.trashed.iter().any(|edition| saved.editions.contains(edition));
+        let (saved_editions, saved_name) = if was_public {
+            (&saved.editions, &saved.name)
+        } else {
+            (&saved.trashed, &saved.trashed_name)
+        };
+        let is_still_in_trash = saved_editions.iter().any(|edition| self.trashed.contains(edition));
+        let is_only_trashed = |edition: &EditionId| {
+            secrets.get(edition).is_some_and(|secret| secret.reason == Reason::Trashed)
+        };
+
+        self.trashed.clone_from(saved_editions);
+        self.trashed.retain(|edition| is_still_in_trash && is_only_trashed(edition));
+        self.trashed_name.clone_from(saved_name);
     }
 }
 
@@ -643,6 +668,11 @@ impl Node {
         self.standing = standing;
         self.frozen = self.catalogue.newest_editions();
     }
+}
+
+/// Returns whether an operation concerns the file that the job publishes.
+const fn is_job_file(target: Operation) -> bool {
+    target.dataset == 0 && target.file == 0
 }
 
 fn kept_editions(catalogue: &Catalogue) -> BTreeSet<EditionId> {

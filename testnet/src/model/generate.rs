@@ -16,46 +16,61 @@ const BASICS: [Kind; 3] = [Kind::Settle, Kind::Publish, Kind::Upload];
 /// Returns up to `length` operations of the given kinds. Without a topology, the seed chooses one.
 pub fn generate(seed: u64, length: usize, topology: Option<Topology>, kinds: &[Kind]) -> Sequence {
     let mut chance = Chance::new(seed);
-    let drawn = [Topology::Single, Topology::Network][chance.index(2)];
-    let topology = topology.unwrap_or(drawn);
+    let drawn_topology = [Topology::Single, Topology::Network][chance.index(2)];
+    let topology = topology.unwrap_or(drawn_topology);
     let mut model = Model::new(topology);
     let kinds = draw_kinds(&mut chance, kinds);
 
     // Most operations concern one agency's first file, so that they affect each other.
-    let favourite = chance.index(model.nodes.len());
+    let favourite_node = chance.index(model.nodes.len());
     let mut operations: Vec<Operation> = Vec::new();
     for kind in [Kind::Publish, Kind::Redact].into_iter().take_while(|kind| kinds.contains(kind)) {
-        let first = Operation::new(kind, [favourite, 0, 0]);
+        let first = Operation::new(kind, [favourite_node, 0, 0]);
         model.apply(first);
         operations.push(first);
     }
 
     while operations.len() < length {
-        let mut lots = Vec::new();
-        for kind in &kinds {
-            let is_repeated = operations.last().is_some_and(|last| last.kind == *kind);
-            let targets = allowed_targets(&model, *kind, favourite);
-            let target = targets.get(chance.index(targets.len()));
-            if let Some(operation) = target
-                && (!is_repeated || *kind == Kind::Upload)
-            {
-                lots.extend(std::iter::repeat_n(*operation, weight(*kind, &operations)));
-            }
-        }
-
-        let Some(operation) = lots.get(chance.index(lots.len())) else { break };
+        let weighted_candidates =
+            draw_candidates(&mut chance, &model, &kinds, favourite_node, &operations);
+        let Some(operation) = weighted_candidates.get(chance.index(weighted_candidates.len()))
+        else {
+            break;
+        };
         model.apply(*operation);
         operations.push(*operation);
     }
     Sequence { topology, operations }
 }
 
+/// Draws one allowed operation of each kind, and returns each as many times as its weight.
+fn draw_candidates(
+    chance: &mut Chance,
+    model: &Model,
+    kinds: &[Kind],
+    favourite_node: usize,
+    earlier: &[Operation],
+) -> Vec<Operation> {
+    let mut candidates = Vec::new();
+    for kind in kinds {
+        // Every kind takes one draw, even if it is skipped, so that a seed keeps its sequence.
+        let targets = allowed_targets(model, *kind, favourite_node);
+        let Some(operation) = targets.get(chance.index(targets.len())) else { continue };
+
+        let is_repeated = earlier.last().is_some_and(|last| last.kind == *kind);
+        if !is_repeated || *kind == Kind::Upload {
+            candidates.extend(std::iter::repeat_n(*operation, weight(*kind, earlier)));
+        }
+    }
+    candidates
+}
+
 fn draw_kinds(chance: &mut Chance, permitted: &[Kind]) -> Vec<Kind> {
-    let mut rest: Vec<Kind> = permitted.to_vec();
-    rest.retain(|kind| !BASICS.contains(kind));
+    let mut undrawn: Vec<Kind> = permitted.to_vec();
+    undrawn.retain(|kind| !BASICS.contains(kind));
     let mut kinds = BASICS.to_vec();
-    for _ in 0..KINDS_PER_SEED.min(rest.len()) {
-        let kind = rest.swap_remove(chance.index(rest.len()));
+    for _ in 0..KINDS_PER_SEED.min(undrawn.len()) {
+        let kind = undrawn.swap_remove(chance.index(undrawn.len()));
         kinds.push(kind);
         kinds.extend(companions(kind));
     }
@@ -139,17 +154,17 @@ fn allowed_targets(model: &Model, kind: Kind, favourite: usize) -> Vec<Operation
 }
 
 fn weight(kind: Kind, earlier: &[Operation]) -> usize {
-    let count = earlier.iter().filter(|operation| operation.kind == kind).count();
+    let times_used = earlier.iter().filter(|operation| operation.kind == kind).count();
     match kind {
         // These are possible only for a short time.
         Kind::Accept | Kind::Discard | Kind::DamageHeld | Kind::Untrash | Kind::RollBack => 30,
         Kind::Settle | Kind::Upload | Kind::Run | Kind::Start => 8,
         // These take long.
-        Kind::WrongMonth if count > 0 => 0,
-        Kind::Expire | Kind::WrongYear if count > 0 => 1,
+        Kind::WrongMonth if times_used > 0 => 0,
+        Kind::Expire | Kind::WrongYear if times_used > 0 => 1,
         // These need data to act on, or leave a node with little to do.
         Kind::Revoke | Kind::Resign | Kind::Move | Kind::NextMonth => 2,
-        _ if count == 0 => 10,
+        _ if times_used == 0 => 10,
         _ => 3,
     }
 }

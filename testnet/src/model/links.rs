@@ -142,13 +142,14 @@ impl Links {
                 continue;
             }
 
-            let tables = tables_of(model, &agency.catalogue.datasets[index]);
+            let tables = tables_with_editions(model, &agency.catalogue.datasets[index]);
             for table in &tables {
                 if self.visited.insert((id.clone(), table.clone())) {
                     let visit = Visit { api: &system.apis[publisher], id, table };
                     let turn = self.visited.len();
-                    let found = system.wait(|| visit.links(publisher, tables.len() == 1, turn))?;
-                    for (path, promise) in found {
+                    let promises =
+                        system.wait(|| visit.links(publisher, tables.len() == 1, turn))?;
+                    for (path, promise) in promises {
                         let link = Link { publisher, dataset: index, promise, has_ended: false };
                         // A link that still holds keeps the promise that it made first.
                         if self.all.get(&path).is_none_or(|known| known.has_ended) {
@@ -162,10 +163,10 @@ impl Links {
     }
 }
 
-fn tables_of(model: &Model, dataset: &Dataset) -> Vec<Table> {
-    let lone =
+fn tables_with_editions(model: &Model, dataset: &Dataset) -> Vec<Table> {
+    let single_files =
         dataset.files.iter().enumerate().map(|(index, file)| Some((index, file.name.clone())));
-    let files = if dataset.is_one_table { vec![None] } else { lone.collect() };
+    let files = if dataset.is_one_table { vec![None] } else { single_files.collect() };
     let tables = files.into_iter().map(|file| {
         let editions = latest_editions(dataset, file.as_ref().map(|(index, _)| *index));
         let editions = editions.into_iter().map(|id| (id, model.editions[id].masks_more)).collect();
@@ -188,61 +189,73 @@ impl Visit<'_> {
     fn links(
         &self,
         node: usize,
-        is_only: bool,
+        is_only_table: bool,
         turn: usize,
     ) -> anyhow::Result<Vec<(String, Promise)>> {
         let id = self.id;
-        let name = match &self.table.file {
-            Some((_, name)) if !is_only => Some(name.as_str()),
+        let file_name = match &self.table.file {
+            Some((_, file_name)) if !is_only_table => Some(file_name.as_str()),
             _ => None,
         };
-        let query = name.map_or_else(|| QUERY.to_owned(), |name| format!("_file={name}&{QUERY}"));
-        let result = self.show(&format!("/api/v1/datasets/{id}/rows?{query}"))?.json()?;
-        let quote = String::from_utf8(self.show(&format!("/dataset/{id}/quote?{query}"))?.body)?;
-        let tool = self.api.call_tool("query_rows", &tool_query(id, name))?;
+        let query = file_name
+            .map_or_else(|| QUERY.to_owned(), |file_name| format!("_file={file_name}&{QUERY}"));
+        let rows_answer =
+            self.fetch_with_editions(&format!("/api/v1/datasets/{id}/rows?{query}"))?.json()?;
+        let quote_page = String::from_utf8(
+            self.fetch_with_editions(&format!("/dataset/{id}/quote?{query}"))?.body,
+        )?;
+        let tool_result = self.api.call_tool("query_rows", &tool_query(id, file_name))?;
 
         let citations = [
-            link_after(&quote, "id=\"citation\"")?,
-            link_after(&quote, "id=\"fixed\"")?,
-            link_after(&quote, "chart.svg")?,
-            link_after(text(&tool["source"]["citation"]), "[Data set]")?,
-            self.api.path_of(text(&tool["source"]["api_url"])).to_owned(),
+            link_after(&quote_page, "id=\"citation\"")?,
+            link_after(&quote_page, "id=\"fixed\"")?,
+            link_after(&quote_page, "chart.svg")?,
+            link_after(text(&tool_result["source"]["citation"]), "[Data set]")?,
+            self.api.path_of(text(&tool_result["source"]["api_url"])).to_owned(),
         ];
         let mut links = Vec::new();
-        for path in
-            [self.api.path_of(text(&result["citation_url"])), &citations[turn % citations.len()]]
-        {
-            let cited = Cited {
-                editions: self.table.editions.clone(),
-                figure: figure_in(path, &self.show(path)?.body),
-                shown_at: BTreeSet::from([node]),
-            };
-            let has_filter = !cited.figure.contains("Plats 3") && path.contains("=Plats+3");
-            ensure!(has_filter, "{path} has lost its filter");
+        for path in [
+            self.api.path_of(text(&rows_answer["citation_url"])),
+            &citations[turn % citations.len()],
+        ] {
+            let cited = self.cite(path, node)?;
             links.push((path.to_owned(), Promise::Citation(cited)));
         }
 
-        let mut latest = self.search_hits()?;
-        if is_only {
+        let mut latest_paths = self.search_hit_paths()?;
+        if is_only_table {
             let dataset = self.api.get(&format!("/api/v1/datasets/{id}"))?.json()?;
             let urls = [
                 &dataset["rows_url"],
                 &dataset["download_url"],
-                &tool["source"]["latest_page_url"],
+                &tool_result["source"]["latest_page_url"],
             ];
-            latest.extend(urls.map(|url| self.api.path_of(text(url)).to_owned()));
-            latest.push(link_after(&quote, "id=\"latest\"")?);
+            latest_paths.extend(urls.map(|url| self.api.path_of(text(url)).to_owned()));
+            latest_paths.push(link_after(&quote_page, "id=\"latest\"")?);
         }
         let file = self.table.file.as_ref().map(|(index, _)| *index);
-        for path in latest {
-            self.show(&path)?;
+        for path in latest_paths {
+            self.fetch_with_editions(&path)?;
             links.push((path, Promise::Latest(file)));
         }
         Ok(links)
     }
 
+    /// Returns the figure that a citation gives at a node. Fails if it has lost the query's filter.
+    fn cite(&self, path: &str, node: usize) -> anyhow::Result<Cited> {
+        let figure = figure_in(path, &self.fetch_with_editions(path)?.body);
+        let has_filter = !figure.contains("Plats 3") && path.contains("=Plats+3");
+        ensure!(has_filter, "{path} has lost its filter");
+
+        Ok(Cited {
+            editions: self.table.editions.clone(),
+            figure,
+            shown_at: BTreeSet::from([node]),
+        })
+    }
+
     /// Returns a response, if it has exactly the table's editions.
-    fn show(&self, path: &str) -> anyhow::Result<Response> {
+    fn fetch_with_editions(&self, path: &str) -> anyhow::Result<Response> {
         let response = self.api.get(path)?;
         let has_editions = markers(&response.body).iter().eq(self.table.editions.keys());
         ensure!(response.is_success() && has_editions, "{:?} is due, but {response}", self.table);
@@ -251,13 +264,14 @@ impl Visit<'_> {
 
     /// Returns the links of the search hits that the node has by now. Their filter is cut off, because no
     /// request may have a marker.
-    fn search_hits(&self) -> anyhow::Result<Vec<String>> {
+    fn search_hit_paths(&self) -> anyhow::Result<Vec<String>> {
         let page = self.api.get(&format!("/api/v1/datasets?q={SEARCH_WORD}"))?.json()?;
-        let is_own = |hit: &&Value| {
+        let is_in_table = |hit: &&Value| {
             let found = markers(text(&hit["value"]).as_bytes());
             hit["dataset"] == self.id && found.iter().any(|id| self.table.editions.contains_key(id))
         };
-        let urls = items(&page["values"]).iter().filter(is_own).map(|hit| text(&hit["rows_url"]));
+        let urls =
+            items(&page["values"]).iter().filter(is_in_table).map(|hit| text(&hit["rows_url"]));
         Ok(urls
             .filter_map(|url| Some(self.api.path_of(url).split_once("&name=")?.0.to_owned()))
             .collect())

@@ -60,11 +60,10 @@ impl Model {
 
     /// Returns the number of the catalogue's datasets that count as a node's own.
     pub fn claimed_datasets(&self, node: usize) -> usize {
-        let owned = match node == OWNER && self.listing.involved.contains(&OWNER) {
-            true if self.listing.has_upload => 1,
-            true => 2,
-            false => 0,
-        };
+        let has_owner_joined = node == OWNER && self.listing.involved.contains(&OWNER);
+        // The owner has either uploaded one dataset, or harvested both.
+        let owners_datasets = if self.listing.has_upload { 1 } else { 2 };
+        let owned = if has_owner_joined { owners_datasets } else { 0 };
         owned + usize::from(self.listing.claimant == Some(node))
     }
 
@@ -72,38 +71,52 @@ impl Model {
     /// Returns `None` for any other.
     pub(super) fn allows_listing(&self, Operation { kind, node, .. }: Operation) -> Option<bool> {
         let Listing { listers, confirmed, involved, claimant, is_file_removed, .. } = &self.listing;
-        let is_whole = self.nodes.iter().all(|node| node.standing == Standing::Member);
-        let is_sound = self.nodes.iter().all(|node| !node.is_damaged());
-        let is_ready = self.is_calm() && is_whole && is_sound;
-        let has_begun = !involved.is_empty();
-        let is_new = !involved.contains(&node);
+        let are_all_members = self.nodes.iter().all(|node| node.standing == Standing::Member);
+        let are_all_undamaged = self.nodes.iter().all(|node| !node.is_damaged());
+        let is_ready = self.is_calm() && are_all_members && are_all_undamaged;
+        let is_catalogue_in_use = !involved.is_empty();
+        let is_uninvolved = !involved.contains(&node);
 
         Some(match kind {
             Kind::List => {
-                is_ready && node != OWNER && is_new && !self.owner_publishes() && !is_file_removed
+                is_ready
+                    && node != OWNER
+                    && is_uninvolved
+                    && !self.owner_publishes()
+                    && !is_file_removed
             }
             Kind::Unlist => is_ready && listers.contains(&node),
             Kind::OwnerJoins | Kind::OwnerUploads => {
-                is_ready && node == OWNER && is_new && has_begun && !is_file_removed
+                is_ready
+                    && node == OWNER
+                    && is_uninvolved
+                    && is_catalogue_in_use
+                    && !is_file_removed
             }
-            Kind::OwnerRemoves => is_ready && has_begun && !is_file_removed,
-            Kind::ChangeIris => is_ready && has_begun,
+            Kind::OwnerRemoves => is_ready && is_catalogue_in_use && !is_file_removed,
+            Kind::ChangeIris => is_ready && is_catalogue_in_use,
             Kind::Confirm => {
                 is_ready
                     && (self.owner_publishes() || self.owner_has_upload())
                     && listers.contains(&node)
                     && !confirmed.contains(&node)
             }
-            Kind::Claim => is_ready && node != OWNER && is_new && has_begun && claimant.is_none(),
-            Kind::Suspend | Kind::Move if has_begun => false,
-            Kind::Revoke | Kind::Resign if has_begun && node != OWNER => false,
+            Kind::Claim => {
+                is_ready
+                    && node != OWNER
+                    && is_uninvolved
+                    && is_catalogue_in_use
+                    && claimant.is_none()
+            }
+            Kind::Suspend | Kind::Move if is_catalogue_in_use => false,
+            Kind::Revoke | Kind::Resign if is_catalogue_in_use && node != OWNER => false,
             // A restored source waits for a person, so its listings would not return.
             Kind::Restore | Kind::RollBack
-                if has_begun && (self.is_alone(node) || confirmed.contains(&node)) =>
+                if is_catalogue_in_use && (self.is_alone(node) || confirmed.contains(&node)) =>
             {
                 false
             }
-            Kind::DamageSource if !is_new => false,
+            Kind::DamageSource if involved.contains(&node) => false,
             _ => return None,
         })
     }

@@ -24,8 +24,8 @@ impl Mirror {
     pub fn follow(&mut self, api: &Api) -> anyhow::Result<()> {
         loop {
             let Some(position) = self.position else {
-                let start = through(&api.get("/api/v1/events/batch")?.json()?)?;
-                self.datasets = list(api)?;
+                let start = last_position(&api.get("/api/v1/events/batch")?.json()?)?;
+                self.datasets = list_datasets(api)?;
                 self.position = Some(start);
                 self.listings += 1;
                 continue;
@@ -39,12 +39,12 @@ impl Mirror {
             let ids: BTreeSet<&str> =
                 items(&batch["events"]).iter().map(|event| text(&event["id"])).collect();
             for id in ids {
-                match fetch(api, id)? {
+                match fetch_dataset(api, id)? {
                     Some(dataset) => self.datasets.insert(id.to_owned(), dataset),
                     None => self.datasets.remove(id),
                 };
             }
-            self.position = Some(through(&batch)?);
+            self.position = Some(last_position(&batch)?);
             if batch["more"] == false {
                 return Ok(());
             }
@@ -54,7 +54,7 @@ impl Mirror {
     /// Fails unless the events make the copy equal to the node's datasets.
     pub fn check(&mut self, api: &Api) -> anyhow::Result<()> {
         self.follow(api)?;
-        let current = list(api)?;
+        let current = list_datasets(api)?;
         for id in current.keys().chain(self.datasets.keys()) {
             let copied = json!(self.datasets.get(id));
             let served = json!(current.get(id));
@@ -66,22 +66,22 @@ impl Mirror {
     }
 }
 
-fn through(batch: &Value) -> anyhow::Result<u64> {
+fn last_position(batch: &Value) -> anyhow::Result<u64> {
     batch["through"].as_u64().context("the events have no position")
 }
 
 /// Returns all datasets. A run has fewer than fit on one page.
-fn list(api: &Api) -> anyhow::Result<BTreeMap<String, Value>> {
+fn list_datasets(api: &Api) -> anyhow::Result<BTreeMap<String, Value>> {
     let page = api.get("/api/v1/datasets?sort=id&limit=100")?.json()?;
     let mut datasets = BTreeMap::new();
     for id in items(&page["datasets"]).iter().map(|dataset| text(&dataset["id"])) {
-        datasets.extend(fetch(api, id)?.map(|dataset| (id.to_owned(), dataset)));
+        datasets.extend(fetch_dataset(api, id)?.map(|dataset| (id.to_owned(), dataset)));
     }
     Ok(datasets)
 }
 
 /// Returns a dataset without the fields that the manual says change without an event.
-fn fetch(api: &Api, id: &str) -> anyhow::Result<Option<Value>> {
+fn fetch_dataset(api: &Api, id: &str) -> anyhow::Result<Option<Value>> {
     let response = api.get(&format!("/api/v1/datasets/{id}"))?;
     if matches!(response.status, 404 | 410) {
         return Ok(None);

@@ -351,9 +351,9 @@ impl FromStr for Operation {
             bail!("there is no operation {name}; `dela-testnet model --help` lists them");
         };
         ensure!(arguments.len() == kind.arguments(), "{name} takes {} arguments", kind.arguments());
-        let choices: [&[&str]; 3] = [&NODES, &DATASETS, &FILES];
+        let names_by_argument: [&[&str]; 3] = [&NODES, &DATASETS, &FILES];
         let mut indices = [0; 3];
-        for ((index, argument), names) in indices.iter_mut().zip(arguments).zip(choices) {
+        for ((index, argument), names) in indices.iter_mut().zip(arguments).zip(names_by_argument) {
             let position = names.iter().position(|name| name == argument);
             *index =
                 position.with_context(|| format!("{argument} is not {}", names.join(" or ")))?;

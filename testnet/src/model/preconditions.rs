@@ -6,8 +6,8 @@
 use super::edition::Shape;
 use super::operation::{Kind, Operation};
 use super::state::{
-    Access, Catalogue, Dataset, Disk, HUB, Held, Job, Model, Node, Process, Rules, SPARED_MAX,
-    SavedAs, Source, Standing, Store,
+    Access, Catalogue, Dataset, Disk, File, HUB, Held, Job, Model, Node, Process, Rules,
+    SPARED_MAX, SavedAs, Source, Standing, Store,
 };
 
 /// The most submissions in a run at one node. It accepts five from one network.
@@ -22,8 +22,8 @@ impl Model {
         }
 
         let is_usable = node.is_running() && node.standing != Standing::Revoked;
-        let is_ample = node.disk == Disk::Ample;
-        let is_idle = is_usable && is_ample;
+        let has_space = node.disk == Disk::Ample;
+        let is_usable_with_space = is_usable && has_space;
         let dataset = &node.catalogue.datasets[operation.dataset];
         let file = &dataset.files[operation.file];
 
@@ -35,17 +35,24 @@ impl Model {
                 false
             }
             Kind::Stop | Kind::Kill => node.is_running(),
-            Kind::LowDisk | Kind::FullDisk | Kind::DamageCaches => is_idle,
-            Kind::FreeDisk => !is_ample,
-            Kind::SeparateStore | Kind::NoSwap => is_idle && node.store == Store::Ordinary,
-            Kind::DamageJob => is_idle && node.local.job == Some(Job::Active),
-            Kind::DamageHeld => is_idle && matches!(node.local.held, Some(Held::Waiting(_))),
+            Kind::LowDisk | Kind::FullDisk | Kind::DamageCaches => is_usable_with_space,
+            Kind::FreeDisk => !has_space,
+            Kind::SeparateStore | Kind::NoSwap => {
+                is_usable_with_space && node.store == Store::Ordinary
+            }
+            Kind::DamageJob => is_usable_with_space && node.local.job == Some(Job::Active),
+            Kind::DamageHeld => {
+                is_usable_with_space && matches!(node.local.held, Some(Held::Waiting(_)))
+            }
             Kind::DamageState => {
                 let has_files = dataset.files.iter().any(|file| !file.editions.is_empty());
-                is_idle && self.is_calm() && dataset.access == Access::Public && has_files
+                is_usable_with_space
+                    && self.is_calm()
+                    && dataset.access == Access::Public
+                    && has_files
             }
-            Kind::DamageSource => is_idle && node.local.source == Some(Source::Intact),
-            Kind::Ask => is_idle && node.local.submissions.len() < SUBMISSIONS_MAX,
+            Kind::DamageSource => is_usable_with_space && node.local.source == Some(Source::Intact),
+            Kind::Ask => is_usable_with_space && node.local.submissions.len() < SUBMISSIONS_MAX,
             Kind::RenameAgency => self.is_calm() && node.standing == Standing::Member,
             Kind::NextHour => self.is_calm(),
             Kind::Rehearse => node.backup.is_some() && node.saved_as == SavedAs::Backup,
@@ -61,7 +68,7 @@ impl Model {
             | Kind::Revoke
             | Kind::Resign
             | Kind::Rejoin
-            | Kind::Move => self.is_calm() && self.allows_upheaval(operation),
+            | Kind::Move => self.is_calm() && self.allows_restore_or_membership_change(operation),
             // Both a closed dataset and a removal have put a file of this name into the trash.
             Kind::Remove if dataset.is_closed() && !file.trashed.is_empty() => false,
             Kind::Remove | Kind::Erase => {
@@ -71,9 +78,11 @@ impl Model {
             Kind::Snapshot | Kind::SnapshotMemory | Kind::RollBack => {
                 self.allows_snapshot(operation)
             }
-            Kind::AddToken => is_idle && node.local.token.is_none(),
+            Kind::AddToken => is_usable_with_space && node.local.token.is_none(),
             Kind::RevokeToken => is_usable && node.local.token.is_some(),
-            Kind::EnableToken => is_idle && node.local.token.is_some_and(|token| !token.is_enabled),
+            Kind::EnableToken => {
+                is_usable_with_space && node.local.token.is_some_and(|token| !token.is_enabled)
+            }
             // Each new edition would be held, and the model holds only those of the job.
             kind if dataset.lacks_rules && needs_rules(kind) => false,
             _ => is_usable && self.can_publish(operation) && self.allows_publishing(operation),
@@ -96,17 +105,18 @@ impl Model {
         let has_all_peers = !self.is_alone(operation.node)
             && self.is_calm()
             && self.nodes.iter().all(|node| node.standing == Standing::Member);
-        let is_possible = match operation.kind {
+        let suits_kind = match operation.kind {
             Kind::RollBack => {
                 let saved = node.backup.as_ref().map(|(catalogue, _)| catalogue);
                 node.saved_as != SavedAs::Backup
-                    && saved.is_some_and(|saved| published(saved) != published(&node.catalogue))
+                    && saved
+                        .is_some_and(|saved| signed_facts(saved) != signed_facts(&node.catalogue))
             }
             // A frozen hub would keep the port that its leaves connect to.
             Kind::SnapshotMemory => operation.node != HUB,
             _ => true,
         };
-        has_all_peers && is_possible && node.store == Store::Ordinary
+        has_all_peers && suits_kind && node.store == Store::Ordinary
     }
 
     fn allows_handover(&self, operation: Operation) -> bool {
@@ -128,7 +138,7 @@ impl Model {
     }
 
     /// Decides on restores and on changes of membership.
-    fn allows_upheaval(&self, operation: Operation) -> bool {
+    fn allows_restore_or_membership_change(&self, operation: Operation) -> bool {
         let node = &self.nodes[operation.node];
         // The hub keeps one member as its peer, since it could otherwise not publish after a start.
         let is_spare_leaf = operation.node != HUB
@@ -174,11 +184,7 @@ impl Model {
             Kind::Rename => is_public && !is_job_behind && !file.editions.is_empty(),
             Kind::UploadPage => is_public && !is_job_busy && !node.catalogue.secrets.is_empty(),
             Kind::Expire => is_public && !is_job_busy && !file.editions.is_empty(),
-            Kind::Keep => {
-                let has_room = node.spared_in(file).len() < SPARED_MAX;
-                let is_new = file.editions.last().is_some_and(|it| !node.local.spared.contains(it));
-                is_public && !is_job_behind && has_room && is_new
-            }
+            Kind::Keep => is_public && !is_job_behind && can_spare_newest(node, file),
             Kind::StopKeeping => is_public && !node.spared_in(file).is_empty(),
             Kind::Trash => is_public && !file.editions.is_empty() && file.trashed.is_empty(),
             Kind::Untrash => {
@@ -209,8 +215,8 @@ impl Model {
             // A contract learns that a table often shrinks.
             Kind::RunShort if node.accepted_holds > 1 => false,
             Kind::RunShort | Kind::RunDoubled | Kind::RunPrivate => self.has_whole_job_file(node),
-            Kind::RunMissing | Kind::Repoint => is_working(node),
-            Kind::BackUpDuringRun => is_working(node) && !node.is_damaged() && !file.is_chosen,
+            Kind::RunMissing | Kind::Repoint => has_working_job(node),
+            Kind::BackUpDuringRun => has_working_job(node) && !node.is_damaged() && !file.is_chosen,
             Kind::Accept => matches!(node.local.held, Some(Held::Waiting(edition))
                 if self.editions[edition].shape == Shape::Short),
             Kind::Discard => matches!(node.local.held, Some(Held::Waiting(_))),
@@ -225,7 +231,7 @@ impl Model {
 
     fn has_whole_job_file(&self, node: &Node) -> bool {
         let newest = node.job_file().editions.last();
-        is_working(node) && newest.is_some_and(|id| self.editions[*id].shape == Shape::Whole)
+        has_working_job(node) && newest.is_some_and(|id| self.editions[*id].shape == Shape::Whole)
     }
 }
 
@@ -236,12 +242,19 @@ fn needs_rules(kind: Kind) -> bool {
     adds_edition || matches!(kind, Kind::Redact | Kind::Rename | Kind::Untrash)
 }
 
-fn is_working(node: &Node) -> bool {
+/// Returns whether a person can keep a file's newest edition from expiring.
+fn can_spare_newest(node: &Node, file: &File) -> bool {
+    let Some(newest) = file.editions.last() else { return false };
+    let has_room = node.spared_in(file).len() < SPARED_MAX;
+    has_room && !node.local.spared.contains(newest)
+}
+
+fn has_working_job(node: &Node) -> bool {
     node.local.job == Some(Job::Active) && node.local.held.is_none()
 }
 
 /// Returns some of the facts that cannot change without a new signed record.
-fn published(catalogue: &Catalogue) -> impl PartialEq {
+fn signed_facts(catalogue: &Catalogue) -> impl PartialEq {
     let datasets = catalogue.datasets.each_ref().map(|dataset| (dataset.access, dataset.title));
     (datasets, catalogue.newest_editions())
 }

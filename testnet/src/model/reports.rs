@@ -33,7 +33,8 @@ impl Reports {
     /// Reads the report at every node that can save it, and fails if one has changed silently.
     pub fn check(&mut self, system: &System, model: &Model) -> anyhow::Result<()> {
         for (node, agency) in model.nodes.iter().enumerate() {
-            if !model.has_changed_month || !agency.is_running() || agency.disk != Disk::Ample {
+            let can_save_report = agency.is_running() && agency.disk == Disk::Ample;
+            if !model.has_changed_month || !can_save_report {
                 continue;
             }
             let Some(report) = system.wait(|| Report::read(system, node))? else { continue };
@@ -55,9 +56,13 @@ impl Report {
             return Ok(None);
         }
 
-        let all = items(&report["sections"]).iter().flat_map(|section| items(&section["figures"]));
-        let figures = all.map(|it| (text(&it["name"]).to_owned(), it["value"].clone())).collect();
-        let is_revised = items(&report["summary"]).iter().any(|it| text(it).contains("revised"));
+        let section_figures =
+            items(&report["sections"]).iter().flat_map(|section| items(&section["figures"]));
+        let figures = section_figures
+            .map(|figure| (text(&figure["name"]).to_owned(), figure["value"].clone()))
+            .collect();
+        let is_revised =
+            items(&report["summary"]).iter().any(|sentence| text(sentence).contains("revised"));
 
         let mut signed = BTreeMap::new();
         for member in 0..system.agencies.len() {
@@ -82,8 +87,9 @@ impl Report {
 
         let is_explained = self.is_revised && earlier.signed.len() < NODES.len();
         let has_same_members = self.figures.get("members") == earlier.figures.get("members");
-        let holds = self.figures == earlier.figures || (is_explained && has_same_members);
-        Invariant::LastingReports.require(holds, || {
+        let is_unchanged_or_explained =
+            self.figures == earlier.figures || (is_explained && has_same_members);
+        Invariant::LastingReports.require(is_unchanged_or_explained, || {
             format!("{node} reported {:?}, and now {:?}", earlier.figures, self.figures)
         })
     }

@@ -27,17 +27,17 @@ impl Run {
     /// Starts the nodes that a sequence needs.
     pub fn start(settings: &Settings, sequence: &Sequence) -> anyhow::Result<Self> {
         let model = Model::new(sequence.topology);
-        let mounts = sequence.operations.iter().any(|operation| operation.kind.mounts());
-        let system = System::start(settings, model.nodes.len(), mounts)?;
+        let needs_mounts = sequence.operations.iter().any(|operation| operation.kind.mounts());
+        let system = System::start(settings, model.nodes.len(), needs_mounts)?;
         let has_events = system.apis[0].get("/api/v1/events/batch")?.status != 404;
         let mirrors = if has_events {
             system.apis.iter().map(|_| Mirror::default()).collect()
         } else {
             Vec::new()
         };
-        let description = String::from_utf8(system.apis[0].get("/api/v1/openapi.json")?.body)?;
-        let links = description.contains("citation_url").then(Links::default);
-        let reports = description.contains("left_members").then(Reports::default);
+        let openapi = String::from_utf8(system.apis[0].get("/api/v1/openapi.json")?.body)?;
+        let links = openapi.contains("citation_url").then(Links::default);
+        let reports = openapi.contains("left_members").then(Reports::default);
         Ok(Self { system, model, mirrors, links, reports, performed: Vec::new() })
     }
 

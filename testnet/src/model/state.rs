@@ -346,29 +346,34 @@ impl Model {
             }
 
             for publisher in 0..self.nodes.len() {
-                let mut agency = self.nodes[publisher].clone();
-                agency.current_at.insert(publisher);
-                if (agency.standing == Standing::Member || agency.is_kept)
-                    && self.nodes[node].disk == Disk::Ample
-                    && self.is_supplied(node, publisher, &agency.current_at)
-                {
-                    agency.current_at.insert(node);
-                }
-
-                for secret in agency.catalogue.secrets.values_mut() {
-                    // Only the new list of editions ends a superseded one.
-                    let has_heard = if secret.reason == Reason::Superseded {
-                        agency.current_at.contains(&node)
-                    } else {
-                        self.is_supplied(node, publisher, &secret.reached)
-                    };
-                    if has_heard {
-                        secret.reached.insert(node);
-                    }
-                }
-                self.nodes[publisher] = agency;
+                self.deliver_records(publisher, node);
             }
         }
+    }
+
+    /// Records which of a publisher's records and secrets must have reached a node.
+    fn deliver_records(&mut self, publisher: usize, node: usize) {
+        let mut agency = self.nodes[publisher].clone();
+        agency.current_at.insert(publisher);
+
+        let is_replicated = agency.standing == Standing::Member || agency.is_kept;
+        let has_space = self.nodes[node].disk == Disk::Ample;
+        if is_replicated && has_space && self.is_supplied(node, publisher, &agency.current_at) {
+            agency.current_at.insert(node);
+        }
+
+        for secret in agency.catalogue.secrets.values_mut() {
+            // Only the new list of editions ends a superseded one.
+            let has_heard = if secret.reason == Reason::Superseded {
+                agency.current_at.contains(&node)
+            } else {
+                self.is_supplied(node, publisher, &secret.reached)
+            };
+            if has_heard {
+                secret.reached.insert(node);
+            }
+        }
+        self.nodes[publisher] = agency;
     }
 }
 

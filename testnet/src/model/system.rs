@@ -182,7 +182,7 @@ impl System {
             Kind::Nightly => return self.run_script(step),
             Kind::UploadPage => self.upload_page(step)?,
             Kind::Redact | Kind::MaskMore => self.redact(step)?,
-            Kind::Keep | Kind::StopKeeping => self.keep(step)?,
+            Kind::Keep | Kind::StopKeeping => self.change_kept_edition(step)?,
             Kind::Revert => self.revert(step)?,
             Kind::Remove | Kind::Trash | Kind::Erase | Kind::EraseEdition => self.remove(step)?,
             Kind::Untrash => self.undo_removal(step)?,
@@ -195,10 +195,10 @@ impl System {
             | Kind::Repoint => {
                 self.run_job(step)?;
             }
-            Kind::Accept | Kind::Discard => self.review(step)?,
+            Kind::Accept | Kind::Discard => self.review_held_edition(step)?,
             Kind::Harvest => self.harvest(step)?,
             Kind::DropSource => self.drop_source(node)?,
-            Kind::Ask => self.ask(step)?,
+            Kind::Ask => self.submit_question(step)?,
             Kind::List
             | Kind::Unlist
             | Kind::OwnerJoins
@@ -274,7 +274,7 @@ impl System {
     }
 
     /// Returns a path outside the node's disk.
-    fn outside(&self, node: usize, name: &str) -> PathBuf {
+    fn path_outside_disk(&self, node: usize, name: &str) -> PathBuf {
         self.folder.path().join(format!("{}-{name}", NODES[node]))
     }
 
@@ -292,6 +292,7 @@ impl System {
         } else {
             member.start(program)?;
         }
+        // Poll until the node either exits or responds.
         let exit = poll(self.settings.patience, || match member.ended() {
             Some(exit) => Ok(Some(exit)),
             None => self.apis[node].get("/api/v1/status")?.json().map(|_| None),
@@ -318,16 +319,17 @@ impl System {
                 self.apis[node].change("POST", accept, &serde_json::Value::Null)?;
             }
             // A node that is low on disk space is `impaired`, but still publishes.
-            let is_low = items(&status["troubles"]).iter().any(|alert| alert["kind"] == "disk");
-            let is_ready = (is_low || matches!(text(&status["state"]), "ready" | "catching_up"))
-                && status["recovery"].is_null();
+            let is_low_on_disk =
+                items(&status["troubles"]).iter().any(|alert| alert["kind"] == "disk");
+            let has_ready_state = matches!(text(&status["state"]), "ready" | "catching_up");
+            let is_ready = (is_low_on_disk || has_ready_state) && status["recovery"].is_null();
             ensure!(is_ready, "{} is still {}: {}", NODES[node], status["state"], status["reason"]);
             Ok(())
         })
     }
 
     /// Runs one of `delad`'s commands on a node's data folder.
-    fn delad(&self, node: usize, arguments: &[&str]) -> anyhow::Result<Output> {
+    fn run_delad(&self, node: usize, arguments: &[&str]) -> anyhow::Result<Output> {
         let mut command = self.cluster.members[node].command(&self.settings.program);
         let output = command.args(arguments).stdin(Stdio::null()).output();
         output.context("could not run delad")

@@ -56,10 +56,10 @@ impl Collection {
         let judged = topics.iter().filter_map(|(id, words)| Some((*words, qrels.get(id)?)));
         let judged: Vec<_> =
             judged.filter(|(_, grades)| grades.values().any(|grade| *grade > 0)).collect();
+        let has_relevant_dataset =
+            |grades: &Grades| datasets.iter().any(|dataset| grade_of(dataset, grades) > 0);
         ensure!(
-            judged
-                .iter()
-                .any(|(_, grades)| datasets.iter().any(|dataset| grade_of(dataset, grades) > 0)),
+            judged.iter().any(|(_, grades)| has_relevant_dataset(grades)),
             "no query has a relevant dataset: check that the judgments use the ids in the other two files"
         );
 
@@ -87,11 +87,11 @@ fn mean_ndcg(
         writer.put(&document(*id, dataset))?;
     }
     writer.commit(1)?;
-    let plain = PlainBm25::new(datasets.iter().map(all_text), is_swedish)?;
+    let plain_bm25 = PlainBm25::new(datasets.iter().map(all_text), is_swedish)?;
 
-    let mut ours = 0.0;
-    let mut theirs = 0.0;
-    let mut count = 0.0;
+    let mut dela_sum = 0.0;
+    let mut bm25_sum = 0.0;
+    let mut query_count = 0.0;
     for (words, grades) in queries {
         let query = Query {
             words: (*words).to_owned(),
@@ -100,12 +100,12 @@ fn mean_ndcg(
             ..Query::default()
         };
         let hits = search.query(&query)?.ids;
-        ours += ndcg(hits.iter().filter_map(|id| by_id.get(id).copied()), grades);
-        let hits = plain.best(words, HITS_EXAMINED)?;
-        theirs += ndcg(hits.iter().filter_map(|position| datasets.get(*position)), grades);
-        count += 1.0;
+        dela_sum += ndcg(hits.iter().filter_map(|id| by_id.get(id).copied()), grades);
+        let hits = plain_bm25.best(words, HITS_EXAMINED)?;
+        bm25_sum += ndcg(hits.iter().filter_map(|position| datasets.get(*position)), grades);
+        query_count += 1.0;
     }
-    Ok([ours / count, theirs / count])
+    Ok([dela_sum / query_count, bm25_sum / query_count])
 }
 
 fn document(id: EntityId, dataset: &Resource) -> Document {

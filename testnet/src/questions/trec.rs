@@ -31,21 +31,21 @@ pub(super) fn documents(bytes: &[u8], agency: &AgencyId) -> anyhow::Result<Vec<R
         return Ok(datasets.map(|entry| Resource::of(&entry.description)).collect());
     }
 
-    let describe = |document: &str| {
+    let parse_document = |document: &str| {
         let number = *elements(document, "DOCNO").first().context("a <DOC> has no <DOCNO>")?;
-        let texts = |names: &[&str]| {
+        let texts_of_elements = |names: &[&str]| {
             let contents = names.iter().flat_map(|name| elements(document, name));
             contents.map(|text| Text { text: text.to_owned(), language: None }).collect()
         };
         Ok(Resource {
             iri: format!("urn:trec:{number}"),
             identifier: vec![number.to_owned()],
-            title: texts(&["TITLE", "HEADLINE"]),
-            description: texts(&["TEXT"]),
+            title: texts_of_elements(&["TITLE", "HEADLINE"]),
+            description: texts_of_elements(&["TEXT"]),
             ..Resource::default()
         })
     };
-    elements(&text, "DOC").into_iter().map(describe).collect()
+    elements(&text, "DOC").into_iter().map(parse_document).collect()
 }
 
 /// Reads the id and the text of each query: from `<top>` elements, or from lines with a tab.
@@ -54,15 +54,17 @@ pub(super) fn queries(text: &str) -> anyhow::Result<Vec<(&str, &str)>> {
     for topic in elements(text, "top") {
         let field =
             |name, label| Some(elements(topic, name).first()?.trim_start_matches(label).trim());
-        let query = field("num", "Number:").zip(field("title", "Topic:"));
-        queries.push(query.context("a <top> has no <num> or no <title>")?);
+        let (Some(id), Some(title)) = (field("num", "Number:"), field("title", "Topic:")) else {
+            bail!("a <top> has no <num> or no <title>");
+        };
+        queries.push((id, title));
     }
     if queries.is_empty() {
         for (number, line) in numbered_lines(text) {
-            let query = line.split_once('\t').map(|(id, words)| (id.trim(), words));
-            queries.push(
-                query.with_context(|| format!("line {number} has no tab after the query's id"))?,
-            );
+            let Some((id, words)) = line.split_once('\t') else {
+                bail!("line {number} has no tab after the query's id");
+            };
+            queries.push((id.trim(), words));
         }
     }
     Ok(queries)

@@ -34,9 +34,9 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
         "published {records} datasets, stopped the node and copied its data folder"
     ));
     cluster.launch(0)?;
-    let later = publishing::publish(&owner, records, HEALED_WITHIN)?;
-    let epoch = later.first().context("nothing was published")?.position.epoch;
-    ledger.remember(later);
+    let after_backup = publishing::publish(&owner, records, HEALED_WITHIN)?;
+    let epoch_before = after_backup.first().context("nothing was published")?.position.epoch;
+    ledger.remember(after_backup);
     cluster.wait_for_agreement(u64::from(records) * 2)?;
     for member in &cluster.members {
         ledger.survey(&member.client)?;
@@ -50,7 +50,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     cluster.member(0)?.restore(&copy)?;
     cluster.launch(0)?;
     cluster.wait_for(0, "the restored node to respond", |_| true)?;
-    let refusals = refused_alone(&owner)?;
+    let refusals = count_refusals_without_peers(&owner)?;
     report.measure("refused_while_alone", refusals);
 
     report.say("the restored node refuses to publish without peers; starting its peer");
@@ -58,27 +58,27 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     cluster.launch(1)?;
     let acknowledged = publishing::publish(&owner, 5, HEALED_WITHIN)?;
     report.measure_time("published_again", begun.elapsed());
-    let first = acknowledged.first().context("nothing was published")?.position;
+    let first_after_restore = acknowledged.first().context("nothing was published")?.position;
     ledger.remember(acknowledged);
     cluster.agree_within(HEALED_WITHIN, u64::from(records) * 2 + 5)?;
     report.measure_time("equal", begun.elapsed());
     let datasets = ledger.audit(&cluster)?;
     ensure!(
-        first.epoch > epoch,
-        "the restored node stayed in epoch {epoch}, where it may reuse signed positions"
+        first_after_restore.epoch > epoch_before,
+        "the restored node stayed in epoch {epoch_before}, where it may reuse signed positions"
     );
     report.measure("acknowledged", ledger.promises());
     report.measure("lost", 0);
     report.measure("datasets", datasets);
-    report.measure("epoch_before", epoch);
-    report.measure("epoch_after", first.epoch);
+    report.measure("epoch_before", epoch_before);
+    report.measure("epoch_after", first_after_restore.epoch);
     report.measure("positions_used_twice", 0);
     Ok(Outcome::Passed)
 }
 
 /// Sends publish requests to a node without peers, and returns the number of refusals. Fails if the
 /// node accepts a single one.
-fn refused_alone(client: &Client) -> anyhow::Result<u32> {
+fn count_refusals_without_peers(client: &Client) -> anyhow::Result<u32> {
     let begun = Instant::now();
     let mut refusals = 0;
     while begun.elapsed() < ALONE {

@@ -69,10 +69,10 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
         sleep(churn.chance.time(FAULT_GAP.0, FAULT_GAP.1));
         churn.collect_acknowledged();
         let fault = *FAULTS.get(churn.chance.index(FAULTS.len())).context("no fault was chosen")?;
-        churn.act(round, fault, report)?;
+        churn.inject_fault(round, fault, report)?;
     }
 
-    churn.revive(report)?;
+    churn.restart_exited_nodes(report)?;
     report.say("stopped injecting faults and publishing; waiting for the nodes to converge");
     let ChurnRun { mut cluster, disk, publishing, mut ledger, done, ended_full, .. } = churn;
     let (broken_off, refused) = publishing.setbacks();
@@ -117,7 +117,8 @@ fn set_up(options: &Options, report: &Report) -> anyhow::Result<ChurnRun> {
         cluster.wait_for_peers(index)?;
     }
     report.say(format_args!("{NODES} nodes are running, {} of them publishing", AUTHORS.len()));
-    let clients = AUTHORS.map(|author| cluster.members.get(author).map(|one| one.client.clone()));
+    let clients =
+        AUTHORS.map(|author| cluster.members.get(author).map(|member| member.client.clone()));
     let clients: Vec<Client> = clients.into_iter().flatten().collect();
     Ok(ChurnRun {
         publishing: Publishing::start(&clients, 1),
@@ -141,7 +142,7 @@ impl ChurnRun {
         }
     }
 
-    fn act(&mut self, round: u32, fault: Fault, report: &Report) -> anyhow::Result<()> {
+    fn inject_fault(&mut self, round: u32, fault: Fault, report: &Report) -> anyhow::Result<()> {
         let victim = match fault {
             Fault::Fill if self.disk.is_none() => return Ok(()),
             Fault::Fill => SMALL,
@@ -150,11 +151,11 @@ impl ChurnRun {
         let name = self.cluster.member(victim)?.sample.name.clone();
         report.say(format_args!("round {round}: {fault:?} {name}"));
 
-        let long = self.chance.time(FAULT_DURATION.0, FAULT_DURATION.1);
+        let fault_duration = self.chance.time(FAULT_DURATION.0, FAULT_DURATION.1);
         match fault {
             Fault::Kill => {
                 self.cluster.member(victim)?.kill()?;
-                sleep(long);
+                sleep(fault_duration);
                 self.cluster.launch(victim)?;
             }
             Fault::Restart => {
@@ -163,11 +164,11 @@ impl ChurnRun {
             }
             Fault::Pause => {
                 self.cluster.member(victim)?.pause()?;
-                sleep(long);
+                sleep(fault_duration);
                 self.cluster.member(victim)?.resume()?;
             }
             Fault::Wipe => self.wipe(victim)?,
-            Fault::Fill => self.fill(long, report)?,
+            Fault::Fill => self.fill(fault_duration, report)?,
         }
 
         self.cluster.wait_for(victim, "a node to respond again", |_| true)?;
@@ -186,8 +187,8 @@ impl ChurnRun {
             self.publishing.hold(author);
             self.collect_acknowledged();
             let newest = self.newest.get(author).cloned().flatten();
-            let other = if victim == 2 { 3 } else { 2 };
-            if let (Some(newest), Some(member)) = (newest, self.cluster.members.get(other)) {
+            let witness = if victim == 2 { 3 } else { 2 };
+            if let (Some(newest), Some(member)) = (newest, self.cluster.members.get(witness)) {
                 wait_until_visible(&member.client, &newest, HEALED_WITHIN)?;
             }
         }
@@ -202,15 +203,15 @@ impl ChurnRun {
 
     /// Keeps the small disk full for a while. If the node exits because of that, it is restarted
     /// once there is space.
-    fn fill(&mut self, long: Duration, report: &Report) -> anyhow::Result<()> {
+    fn fill(&mut self, fault_duration: Duration, report: &Report) -> anyhow::Result<()> {
         let disk = self.disk.as_ref().context("the node has no separate disk")?;
         disk.fill()?;
-        sleep(long);
+        sleep(fault_duration);
         disk.free()?;
         let member = self.cluster.member(SMALL)?;
-        if let Some(how) = member.ended() {
+        if let Some(exit_status) = member.ended() {
             report.say(format_args!(
-                "the node exited on a full disk: {how}\n{}",
+                "the node exited on a full disk: {exit_status}\n{}",
                 member.last_words()
             ));
             self.ended_full += 1;
@@ -220,10 +221,10 @@ impl ChurnRun {
     }
 
     /// Restarts every node that has exited since it was last checked.
-    fn revive(&mut self, report: &Report) -> anyhow::Result<()> {
+    fn restart_exited_nodes(&mut self, report: &Report) -> anyhow::Result<()> {
         for index in 0..NODES {
-            if let Some(how) = self.cluster.member(index)?.ended() {
-                report.say(format_args!("node {index} had exited: {how}"));
+            if let Some(exit_status) = self.cluster.member(index)?.ended() {
+                report.say(format_args!("node {index} had exited: {exit_status}"));
                 self.ended_full += u32::from(index == SMALL);
                 self.cluster.launch(index)?;
             }

@@ -65,7 +65,7 @@ struct Document {
 }
 
 pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Outcome> {
-    let time = Duration::from_secs(u64::from(options.rounds.unwrap_or(SECONDS)));
+    let duration = Duration::from_secs(u64::from(options.rounds.unwrap_or(SECONDS)));
     let folder = options.folder("documents");
     let mut cluster = Cluster::start(&options.program, sample::agencies(2), folder.as_deref())?;
     let member = cluster.member(0)?;
@@ -73,7 +73,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     let process = member.process_id();
     let catalogue = member.sample.catalogue.context("the first agency has no catalogue")?;
     let datasets = up::import(&client, catalogue)?.datasets;
-    let mut originals = exported(&client)?;
+    let mut originals = export_in_every_format(&client)?;
     if let Some(documents) = &options.documents {
         originals.extend(read_documents(documents)?);
     }
@@ -86,39 +86,39 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
         let done = Arc::clone(&done);
         thread::spawn(move || poll_status(&client, &done))
     };
-    let until = Instant::now() + time;
-    let sending: Vec<_> = (0..CLIENTS)
+    let deadline = Instant::now() + duration;
+    let senders: Vec<_> = (0..CLIENTS)
         .map(|number| {
             let client = client.clone();
             let originals = Arc::clone(&originals);
             let chance = Chance::new(options.seed.wrapping_mul(CLIENTS).wrapping_add(number));
-            thread::spawn(move || send(&client, &originals, chance, until))
+            thread::spawn(move || send_mutations(&client, &originals, chance, deadline))
         })
         .collect();
-    let mut sent = ResponseCounts::default();
-    for sending in sending {
-        let each = sending.join().map_err(|_| anyhow!("a client thread panicked"))??;
-        sent.taken += each.taken;
-        sent.refused += each.refused;
-        sent.busy += each.busy;
+    let mut totals = ResponseCounts::default();
+    for sender in senders {
+        let counts = sender.join().map_err(|_| anyhow!("a client thread panicked"))??;
+        totals.taken += counts.taken;
+        totals.refused += counts.refused;
+        totals.busy += counts.busy;
     }
     done.store(true, Ordering::Relaxed);
-    let answers = monitor.join().map_err(|_| anyhow!("the monitoring thread panicked"))??;
+    let status_times = monitor.join().map_err(|_| anyhow!("the monitoring thread panicked"))??;
 
     let member = cluster.member(0)?;
     ensure!(member.ended().is_none(), "the node exited: {}", member.last_words());
     ensure!(member.process_id() == process, "the node's process id changed");
     ensure!(client.status()?.value.datasets == datasets, "the number of datasets changed");
-    report.measure("documents_taken", sent.taken);
-    report.measure("documents_refused", sent.refused);
-    report.measure("told_to_wait", sent.busy);
-    report.measure_times("status", answers);
+    report.measure("documents_taken", totals.taken);
+    report.measure("documents_refused", totals.refused);
+    report.measure("told_to_wait", totals.busy);
+    report.measure_times("status", status_times);
     cluster.wait_for_agreement(0)?;
     Ok(Outcome::Passed)
 }
 
 /// Returns the node's own catalogue, exported in each format.
-fn exported(client: &Client) -> anyhow::Result<Vec<Document>> {
+fn export_in_every_format(client: &Client) -> anyhow::Result<Vec<Document>> {
     let agency = client.status()?.value.agency.to_string();
     let forms = [
         (OutputFormat::Turtle, InputFormat::Turtle),
@@ -145,12 +145,12 @@ fn read_documents(folder: &Path) -> anyhow::Result<Vec<Document>> {
     for entry in fs::read_dir(folder).with_context(|| folder.display().to_string())? {
         let entry = entry?;
         let path = entry.path();
-        let about = entry.metadata()?;
+        let metadata = entry.metadata()?;
         let name = path.display().to_string();
-        if about.is_dir() {
+        if metadata.is_dir() {
             documents.extend(read_documents(&path)?);
         } else if let Some(format) = InputFormat::of_file_name(&name)
-            && about.len() <= ORIGINAL_BYTES_MAX
+            && metadata.len() <= ORIGINAL_BYTES_MAX
         {
             documents.push(Document { name, format, bytes: fs::read(&path)? });
         }
@@ -166,20 +166,20 @@ struct ResponseCounts {
     busy: u64,
 }
 
-fn send(
+fn send_mutations(
     client: &Client,
     originals: &[Document],
     mut chance: Chance,
-    until: Instant,
+    deadline: Instant,
 ) -> anyhow::Result<ResponseCounts> {
-    let mut sent = ResponseCounts::default();
-    while Instant::now() < until {
+    let mut counts = ResponseCounts::default();
+    while Instant::now() < deadline {
         let original =
             originals.get(chance.index(originals.len())).context("there are no documents")?;
         let seed = chance.number();
-        let other =
+        let donor =
             originals.get(chance.index(originals.len())).context("there are no documents")?;
-        let bytes = mutate(&original.bytes, &other.bytes, &mut Chance::new(seed));
+        let bytes = mutate(&original.bytes, &donor.bytes, &mut Chance::new(seed));
 
         let mut body = bytes.as_slice();
         let upload = Upload {
@@ -198,54 +198,55 @@ fn send(
         };
 
         match answer.as_ref().map_err(dela_cli::ClientError::status) {
-            Ok(()) => sent.taken += 1,
-            Err(Some(429 | 503)) => sent.busy += 1,
-            Err(Some(400..=499)) => sent.refused += 1,
+            Ok(()) => counts.taken += 1,
+            Err(Some(429 | 503)) => counts.busy += 1,
+            Err(Some(400..=499)) => counts.refused += 1,
             Err(_) => {
-                let kept = std::env::temp_dir().join(format!("dela-document-{seed:016x}"));
-                fs::write(&kept, &bytes)?;
+                let saved_path = std::env::temp_dir().join(format!("dela-document-{seed:016x}"));
+                fs::write(&saved_path, &bytes)?;
                 answer.with_context(|| {
                     format!(
                         "the node failed on a mutation of {}, saved as {}",
                         original.name,
-                        kept.display()
+                        saved_path.display()
                     )
                 })?;
             }
         }
     }
-    Ok(sent)
+    Ok(counts)
 }
 
-/// Applies one to four random mutations to a document. `other` supplies foreign fragments.
-fn mutate(original: &[u8], other: &[u8], chance: &mut Chance) -> Vec<u8> {
+/// Applies one to four random mutations to a document. `donor` supplies foreign fragments.
+fn mutate(original: &[u8], donor: &[u8], chance: &mut Chance) -> Vec<u8> {
     let mut bytes = original.to_vec();
     for _ in 0..=chance.below(4) {
         let from = chance.index(bytes.len());
         let longest = if chance.below(4) == 0 { bytes.len() } else { 200 };
         let to = from + chance.index((bytes.len() - from).min(longest));
-        let part = bytes.get(from..to).unwrap_or_default().to_vec();
+        let selection = bytes.get(from..to).unwrap_or_default().to_vec();
 
         match chance.below(6) {
             0 => drop(bytes.drain(from..to)),
             1 => bytes.truncate(to),
             2 => {
-                let noise = chance.bytes(part.len().min(8));
+                let noise = chance.bytes(selection.len().min(8));
                 drop(bytes.splice(from..from + noise.len(), noise));
             }
             3 => {
-                let begin = chance.index(other.len());
-                let end = begin + chance.index(other.len() - begin);
-                let alien = other.get(begin..end).unwrap_or_default();
-                drop(bytes.splice(from..to, alien.iter().copied()));
+                let begin = chance.index(donor.len());
+                let end = begin + chance.index(donor.len() - begin);
+                let donor_fragment = donor.get(begin..end).unwrap_or_default();
+                drop(bytes.splice(from..to, donor_fragment.iter().copied()));
             }
             kind => {
                 let snippet = SNIPPETS.get(chance.index(SNIPPETS.len())).copied().unwrap_or("[");
-                let what = if kind == 4 { part.as_slice() } else { snippet.as_bytes() };
-                let room = MUTATED_BYTES_MAX.saturating_sub(bytes.len()) / what.len().max(1);
-                let times = 1 << chance.below(20);
-                let many = what.repeat(room.min(times));
-                drop(bytes.splice(from..from, many));
+                let unit = if kind == 4 { selection.as_slice() } else { snippet.as_bytes() };
+                let repeats_that_fit =
+                    MUTATED_BYTES_MAX.saturating_sub(bytes.len()) / unit.len().max(1);
+                let repeats = 1 << chance.below(20);
+                let repeated = unit.repeat(repeats_that_fit.min(repeats));
+                drop(bytes.splice(from..from, repeated));
             }
         }
     }

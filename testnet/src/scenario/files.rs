@@ -46,7 +46,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     let dataset = publish(&owner, 1, PATIENCE)?.first().context("no dataset was published")?.entity;
     cluster.agree_within(HEALED_WITHIN, 1)?;
 
-    let mut sharing = FileWorkload {
+    let mut workload = FileWorkload {
         owner,
         reader: cluster.member(1)?.client.clone(),
         dataset: dataset.to_string(),
@@ -58,22 +58,22 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
 
     for round in 1..=rounds {
         let victim = chance.index(2);
-        let choices = Chance::new(chance.number());
+        let workload_chance = Chance::new(chance.number());
         let stop = AtomicBool::new(false);
         thread::scope(|scope| {
-            let worker = scope.spawn(|| sharing.run_until(choices, &stop));
+            let worker = scope.spawn(|| workload.run_until(workload_chance, &stop));
             let killed = kill::kill(&mut cluster, victim, &mut chance);
             stop.store(true, Ordering::Relaxed);
             worker.join().map_err(|_| anyhow!("a client thread panicked"))??;
             killed
         })?;
         cluster.agree_within(HEALED_WITHIN, 1)?;
-        sharing.check_state(&cluster).with_context(|| format!("round {round}"))?;
+        workload.check_state(&cluster).with_context(|| format!("round {round}"))?;
     }
 
-    let shared = sharing.files()?;
+    let shared = workload.files()?;
     for file in &shared {
-        sharing.owner.take_back(&sharing.dataset, &file.name)?;
+        workload.owner.take_back(&workload.dataset, &file.name)?;
     }
     cluster.agree_within(HEALED_WITHIN, 1)?;
     // A node sweeps its cached copies at startup and every minute.
@@ -82,7 +82,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     check_folder(&cluster, 1, "copies", Some(&BTreeSet::new()))?;
 
     report.measure("rounds", rounds);
-    report.measure("answers", sharing.answers);
+    report.measure("answers", workload.answers);
     report.measure("files_lost", 0);
     report.measure("files_left_behind", 0);
     Ok(Outcome::Passed)
@@ -104,7 +104,7 @@ impl FileWorkload {
         let mut removed = BTreeSet::new();
         while !stop.load(Ordering::Relaxed) {
             let name = NAMES.get(chance.index(NAMES.len())).context("no file name was chosen")?;
-            let answered = match chance.below(5) {
+            let result = match chance.below(5) {
                 0 => {
                     removed.insert(name);
                     self.take_back(name)
@@ -114,9 +114,9 @@ impl FileWorkload {
                     Err(error) if error.status() == Some(410) && removed.contains(name) => Ok(()),
                     fetched => fetched.map(drop),
                 },
-                _ => self.put(name, content(name, &mut chance)),
+                _ => self.put(name, random_content(name, &mut chance)),
             };
-            match answered {
+            match result {
                 Ok(()) => self.answers += 1,
                 // The node is down, or has not received the file's edition yet.
                 Err(error) if passing(&error).is_some() || error.status() == Some(404) => {
@@ -160,16 +160,16 @@ impl FileWorkload {
     fn check_state(&self, cluster: &Cluster) -> anyhow::Result<()> {
         let files = self.files()?;
         for (name, promised) in &self.promised {
-            let is_there = files.iter().any(|file| file.name == *name);
+            let is_shared = files.iter().any(|file| file.name == *name);
             ensure!(
-                is_there == promised.is_some(),
-                "{name} is in the wrong state (shared: {is_there})"
+                is_shared == promised.is_some(),
+                "{name} is in the wrong state (shared: {is_shared})"
             );
             if let Some(promised) = promised {
                 for client in [&self.owner, &self.reader] {
-                    let found = fetch(client, &self.dataset, name)?;
+                    let served = fetch(client, &self.dataset, name)?;
                     ensure!(
-                        found == *promised,
+                        served == *promised,
                         "{name} has different content at {}",
                         client.node()
                     );
@@ -193,7 +193,7 @@ fn fetch(client: &Client, dataset: &str, name: &str) -> Result<Vec<u8>, ClientEr
 }
 
 /// Returns new random content: binary data for the map, and otherwise a CSV table.
-fn content(name: &str, chance: &mut Chance) -> Vec<u8> {
+fn random_content(name: &str, chance: &mut Chance) -> Vec<u8> {
     let length = usize::try_from(chance.below(BYTES_MAX)).unwrap_or_default();
     if name == MAP {
         return chance.bytes(length);
@@ -220,15 +220,13 @@ fn files_in(folder: &Path) -> anyhow::Result<BTreeSet<FileId>> {
         names.insert(entry?.file_name().to_string_lossy().into_owned());
     }
     let files: BTreeSet<FileId> = names.iter().filter_map(|name| name.parse().ok()).collect();
-    let is_known = |name: &String| {
-        name.split('.')
-            .next()
-            .and_then(|name| name.parse().ok())
-            .is_some_and(|file| files.contains(&file))
-            && name.rsplit('.').next() != Some("new")
+    let is_file_or_sidecar = |name: &String| {
+        let stem_id = name.split('.').next().and_then(|stem| stem.parse::<FileId>().ok());
+        let is_draft = name.rsplit('.').next() == Some("new");
+        stem_id.is_some_and(|file| files.contains(&file)) && !is_draft
     };
     let is_upload = |name: &String| name.rsplit('.').next() == Some("upload");
-    match names.iter().find(|name| !is_known(name) && !is_upload(name)) {
+    match names.iter().find(|name| !is_file_or_sidecar(name) && !is_upload(name)) {
         Some(name) => bail!("{name} was left behind in {}", folder.display()),
         None => Ok(files),
     }

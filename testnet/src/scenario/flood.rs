@@ -56,7 +56,7 @@ const NODES: usize = 3;
 const PAUSE: Duration = Duration::from_secs(HEAD_PER_AGENCY_EVERY.as_secs() / 2);
 
 pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Outcome> {
-    let time = Duration::from_secs(u64::from(options.rounds.unwrap_or(SECONDS)));
+    let attack_duration = Duration::from_secs(u64::from(options.rounds.unwrap_or(SECONDS)));
     let folder = options.folder("flood");
     let mut cluster = Cluster::start(&options.program, sample::agencies(NODES), folder.as_deref())?;
     up::import(&cluster.member(0)?.client, &super::wipe::catalogue(DATASETS))?;
@@ -68,29 +68,32 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
         agency: status.agency,
     };
 
-    let Some((idle, _)) = cluster.member(0)?.memory() else {
+    let Some((idle_memory, _)) = cluster.member(0)?.memory() else {
         return Ok(Outcome::Skipped("this system does not report process memory".to_owned()));
     };
-    report.measure("memory_idle_bytes", idle);
+    report.measure("memory_idle_bytes", idle_memory);
     report.measure("memory_bound_bytes", MEMORY_MAX);
 
     let mut ledger = Ledger::default();
     let mut seen_strikes = 0;
     let mut chance = options.chance();
     for (attack, name) in ATTACKS {
-        report.say(format_args!("{name}: {} s", time.as_secs()));
+        report.say(format_args!("{name}: {} s", attack_duration.as_secs()));
         let attacker = Attacker::start(attack, victim.clone(), Chance::new(chance.number()));
-        let watch = Monitor::start(cluster.member(0)?)?;
-        let published = publish_for(&cluster, time);
-        let done = attacker.stop()?;
-        let observed = watch.stop()?;
+        let monitor = Monitor::start(cluster.member(0)?)?;
+        let published = publish_for(&cluster, attack_duration);
+        let attack_totals = attacker.stop()?;
+        let observed = monitor.stop()?;
 
         cluster.wait_for(0, "the victim to respond", |_| true)?;
         let (promises, delays) = published.with_context(|| format!("during the {name} attack"))?;
         ledger.remember(promises);
         seen_strikes += observed.strikes;
-        report.measure(name, figures(&done, &observed, delays));
-        ensure!(done.messages + done.connections > 0, "{name}: the attacker did nothing");
+        report.measure(name, attack_figures(&attack_totals, &observed, delays));
+        ensure!(
+            attack_totals.messages + attack_totals.connections > 0,
+            "{name}: the attacker did nothing"
+        );
         ensure!(
             observed.memory <= MEMORY_MAX,
             "{name}: the victim used {} bytes of memory; the limit is {MEMORY_MAX}",
@@ -112,23 +115,23 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     ensure!(agencies > AGENCIES_MIN, "the victim accepted only {agencies} agencies");
     report.measure("agencies_taken", agencies);
 
-    let (_, most) = cluster.member(0)?.memory().context("the victim is not running")?;
-    report.measure("memory_most_bytes", most);
+    let (_, peak_memory) = cluster.member(0)?.memory().context("the victim is not running")?;
+    report.measure("memory_most_bytes", peak_memory);
     report.measure("acknowledged", ledger.promises());
     report.measure("lost", 0);
     ensure!(
-        most <= MEMORY_MAX,
-        "the victim used {most} bytes of memory; the limit is {MEMORY_MAX}"
+        peak_memory <= MEMORY_MAX,
+        "the victim used {peak_memory} bytes of memory; the limit is {MEMORY_MAX}"
     );
     ensure!(seen_strikes > 0, "the victim reported no strike and disconnected no peer");
     Ok(Outcome::Passed)
 }
 
-/// Publishes on the honest nodes in turn for `time`. Returns the acknowledged publications, and the
+/// Publishes on the honest nodes in turn for `duration`. Returns the acknowledged publications, and the
 /// time that each took to reach the victim.
 fn publish_for(
     cluster: &Cluster,
-    time: Duration,
+    duration: Duration,
 ) -> anyhow::Result<(Vec<Acknowledged>, Vec<Duration>)> {
     let (victim, honest) =
         cluster.members.split_first().context("the cluster has too few nodes")?;
@@ -136,18 +139,18 @@ fn publish_for(
     let begun = Instant::now();
     let mut promises = Vec::new();
     let mut delays = Vec::new();
-    while begun.elapsed() < time {
+    while begun.elapsed() < duration {
         let author = authors.next().context("the cluster has no honest nodes")?;
-        for one in publishing::publish(&author.client, 1, HEALED_WITHIN)? {
-            delays.push(wait_until_visible(&victim.client, &one, HEALED_WITHIN)?);
-            promises.push(one);
+        for publication in publishing::publish(&author.client, 1, HEALED_WITHIN)? {
+            delays.push(wait_until_visible(&victim.client, &publication, HEALED_WITHIN)?);
+            promises.push(publication);
         }
         sleep(PAUSE);
     }
     Ok((promises, delays))
 }
 
-fn figures(done: &Done, observed: &Observations, mut delays: Vec<Duration>) -> Value {
+fn attack_figures(done: &Done, observed: &Observations, mut delays: Vec<Duration>) -> Value {
     delays.sort_unstable();
     let millis = |index: usize| delays.get(index).map(Duration::as_millis);
     json!({
@@ -190,16 +193,16 @@ struct Monitor {
 impl Monitor {
     fn start(victim: &Member) -> anyhow::Result<Self> {
         let stop = Arc::new(AtomicBool::new(false));
-        let until = Arc::clone(&stop);
+        let thread_stop = Arc::clone(&stop);
         let client = victim.client.clone();
         let process = victim.process_id().context("the victim is not running")?;
         let log = victim.log();
         let log_bytes = std::fs::read(&log)?.len();
         let thread = thread::spawn(move || {
             let mut observed = Observations::default();
-            while !until.load(Ordering::Relaxed) {
-                if let Some((held, _)) = crate::cluster::memory(process) {
-                    observed.memory = observed.memory.max(held);
+            while !thread_stop.load(Ordering::Relaxed) {
+                if let Some((resident_bytes, _)) = crate::cluster::memory(process) {
+                    observed.memory = observed.memory.max(resident_bytes);
                 }
                 sample_peers(&client, &mut observed);
                 sleep(SAMPLE_INTERVAL);

@@ -53,12 +53,13 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
         cluster.wait_for_peers(index)?;
     }
     let twin = cluster.member(TWIN)?.client.clone();
-    let by_one = publishing::publish(&owner, records, HEALED_WITHIN)?;
+    let by_owner = publishing::publish(&owner, records, HEALED_WITHIN)?;
     let by_twin = publishing::publish(&twin, records, HEALED_WITHIN)?;
     report.measure("acknowledged_by_each", records);
-    let clash = by_one.iter().any(|one| by_twin.iter().any(|two| one.position == two.position));
-    ensure!(clash, "the two processes used no position in common, so there is no fork");
-    ledger.remember(by_one.into_iter().chain(by_twin));
+    let share_a_position =
+        by_owner.iter().any(|first| by_twin.iter().any(|second| first.position == second.position));
+    ensure!(share_a_position, "the two processes used no position in common, so there is no fork");
+    ledger.remember(by_owner.into_iter().chain(by_twin));
 
     report.say("both processes have published at the same positions; connecting the two halves");
     let begun = Instant::now();
@@ -69,16 +70,16 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     // The process that has to yield first syncs from its peers, and then republishes the records
     // that only it had.
     let reconnected = Instant::now();
-    while reports(&cluster, &agency).len() < cluster.members.len() {
+    while fork_reports(&cluster, &agency).len() < cluster.members.len() {
         ensure!(reconnected.elapsed() < HEALED_WITHIN, "not every node has reported the fork");
         sleep(POLL_INTERVAL);
     }
-    let agreed = agree_with_operator(&mut cluster, &options.program);
+    let agreement = agree_with_operator(&mut cluster, &options.program);
     report.measure_time("equal", begun.elapsed());
-    let reported = reports(&cluster, &agency);
+    let reported = fork_reports(&cluster, &agency);
     report.measure("reported_by_nodes", reported.len());
     report.measure("reported_as", reported.first().cloned().unwrap_or_default());
-    agreed?;
+    agreement?;
     ensure!(!reported.is_empty(), "no node reports that the agency's key is in use twice");
 
     report
@@ -149,11 +150,11 @@ fn make_twin(cluster: &mut Cluster) -> anyhow::Result<()> {
 
 /// Returns the fork report of each node that has one, from its API response about the agency or
 /// from its log.
-fn reports(cluster: &Cluster, agency: &AgencyId) -> Vec<String> {
-    cluster.members.iter().filter_map(|member| reported(member, agency)).collect()
+fn fork_reports(cluster: &Cluster, agency: &AgencyId) -> Vec<String> {
+    cluster.members.iter().filter_map(|member| fork_report_of(member, agency)).collect()
 }
 
-fn reported(member: &Member, agency: &AgencyId) -> Option<String> {
+fn fork_report_of(member: &Member, agency: &AgencyId) -> Option<String> {
     let answer = member.client.agency(&agency.to_string()).ok()?;
     if let Some(fork) = answer.value.fork {
         let Position { epoch, seq } = fork.position;

@@ -23,7 +23,7 @@ pub fn play(options: &Options, shape: Shape, report: &mut Report) -> anyhow::Res
     report.measure_time("first_start_to_one_root", begun.elapsed());
     report.say("all are members");
     let publisher = nodes.leaves().start;
-    let files = replicate(&mut nodes, publisher, options)?;
+    let files = share_replicated_files(&mut nodes, publisher, options)?;
     report.measure("leaves_per_hub", nodes.settle()?);
     report.measure_time("found_at_all_nodes", nodes.propagate(publisher, "badplatser")?);
 
@@ -34,7 +34,8 @@ pub fn play(options: &Options, shape: Shape, report: &mut Report) -> anyhow::Res
         report.say(format_args!("downloading everywhere without the publisher and hub {hub}"));
         nodes.cluster.member(hub)?.kill()?;
         // The hub that has just returned comes first, since it may have no connection yet.
-        for index in hub.checked_sub(1).into_iter().chain(nodes.running().into_iter().rev()) {
+        let returned_hub = hub.checked_sub(1);
+        for index in returned_hub.into_iter().chain(nodes.running().into_iter().rev()) {
             let http = nodes.cluster.member(index)?.http.clone();
             let url = format!("{http}/dataset/{dataset}/file/prov.bin");
             let bytes = get(&url).with_context(|| format!("node {index} has no source"))?;
@@ -50,29 +51,30 @@ pub fn play(options: &Options, shape: Shape, report: &mut Report) -> anyhow::Res
     }
 
     report.say("stopping half of the hubs");
-    let half = 0..nodes.hubs / 2;
-    half.clone().try_for_each(|hub| nodes.cluster.member(hub)?.kill())?;
+    let half_of_hubs = 0..nodes.hubs / 2;
+    half_of_hubs.clone().try_for_each(|hub| nodes.cluster.member(hub)?.kill())?;
     nodes.cluster.launch(publisher)?;
     nodes.cluster.wait_for(publisher, "a leaf to return", |status| status.recovery.is_none())?;
     report.measure("leaves_per_hub_with_half", nodes.settle()?);
     report.measure_time("found_with_half", nodes.propagate(publisher, "lekplatser")?);
     let returned = Instant::now();
-    half.clone().try_for_each(|hub| nodes.cluster.launch(hub))?;
+    half_of_hubs.clone().try_for_each(|hub| nodes.cluster.launch(hub))?;
     nodes.cluster.wait_for_agreement(0)?;
-    let load = nodes.settle()?;
+    let leaves_per_hub = nodes.settle()?;
     report.measure_time("evened_out", returned.elapsed());
     // The choice is random, so allow four standard deviations.
     let mean = 2 * nodes.leaves().len() / nodes.hubs;
+    let tolerance = 4 * mean.isqrt() + 2;
     ensure!(
-        load.iter().all(|it| it.abs_diff(mean) <= 4 * mean.isqrt() + 2),
-        "uneven load: {load:?}"
+        leaves_per_hub.iter().all(|leaves| leaves.abs_diff(mean) <= tolerance),
+        "uneven load: {leaves_per_hub:?}"
     );
-    report.measure("leaves_per_hub_afterwards", load);
+    report.measure("leaves_per_hub_afterwards", leaves_per_hub);
     Ok(Outcome::Passed)
 }
 
 /// Shares one file for each hub, and waits until each has three holders.
-fn replicate(
+fn share_replicated_files(
     nodes: &mut National,
     publisher: usize,
     options: &Options,
@@ -88,8 +90,10 @@ fn replicate(
         let url =
             format!("{}/api/v1/datasets/{dataset}/replicas", nodes.cluster.member(publisher)?.http);
         nodes.cluster.wait_for(publisher, "three holders", |_| {
-            let status = get(&url).ok().and_then(|it| serde_json::from_slice::<Value>(&it).ok());
-            status.is_some_and(|it| it.pointer("/files/0/holders/2").is_some())
+            let Ok(body) = get(&url) else { return false };
+            let Ok(status) = serde_json::from_slice::<Value>(&body) else { return false };
+            let third_holder = status.pointer("/files/0/holders/2");
+            third_holder.is_some()
         })?;
     }
     Ok(files)

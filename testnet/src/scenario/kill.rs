@@ -49,14 +49,14 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     let publishing = Publishing::start(&clients, PUBLISHERS_EACH);
     let mut ledger = Ledger::default();
     let mut unchecked: Vec<Vec<Acknowledged>> = vec![Vec::new(); PUBLISHERS];
-    let mut returns = Vec::new();
+    let mut restart_times = Vec::new();
     for round in 1..=rounds {
         let victim = chance.index(PUBLISHERS);
-        returns.push(kill(&mut cluster, victim, &mut chance)?);
-        for (index, one) in publishing.take() {
-            ledger.remember([one.clone()]);
+        restart_times.push(kill(&mut cluster, victim, &mut chance)?);
+        for (index, publication) in publishing.take() {
+            ledger.remember([publication.clone()]);
             if let Some(unchecked) = unchecked.get_mut(index) {
-                unchecked.push(one);
+                unchecked.push(publication);
             }
         }
 
@@ -93,7 +93,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     report.measure("positions_used_twice", 0);
     report.measure("publications_broken_off", broken_off);
     report.measure("publications_refused", refused);
-    report.measure_times("answers_again", returns);
+    report.measure_times("answers_again", restart_times);
     Ok(Outcome::Passed)
 }
 

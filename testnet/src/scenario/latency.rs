@@ -30,7 +30,7 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     let folder = options.folder("latency");
     let agencies = sample::agencies(NODES);
     let mut cluster = Cluster::prepare(&options.program, agencies, folder.as_deref())?;
-    let proxies = connect(&mut cluster, options)?;
+    let proxies = connect_through_proxies(&mut cluster, options)?;
     cluster.start_all()?;
     for index in 0..NODES {
         cluster.wait_for_peers(index)?;
@@ -54,13 +54,13 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
         Publishing::start(clients.get(1..3).context("the cluster has too few nodes")?, 1);
     let mut delays = Vec::new();
     for _ in 0..rounds {
-        for one in publishing::publish(author, 1, HEALED_WITHIN)? {
+        for publication in publishing::publish(author, 1, HEALED_WITHIN)? {
             let published = Instant::now();
             for reader in readers {
-                wait_until_visible(reader, &one, HEALED_WITHIN)?;
+                wait_until_visible(reader, &publication, HEALED_WITHIN)?;
             }
             delays.push(published.elapsed());
-            ledger.remember([one]);
+            ledger.remember([publication]);
         }
     }
     ledger.remember(publishing.stop()?);
@@ -71,21 +71,27 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     cluster.agree_within(HEALED_WITHIN, u64::try_from(ledger.promises())?)?;
     report.measure_time("equal", healing.elapsed());
     let datasets = ledger.audit(&cluster)?;
-    let sum = |figure: fn((u64, u64, u64)) -> u64| -> u64 {
-        proxies.iter().map(|proxy| figure(proxy.counts())).sum()
-    };
+    let mut connections = 0_u64;
+    let mut connections_cut = 0_u64;
+    let mut bytes_carried = 0_u64;
+    for proxy in &proxies {
+        let (forwarded, cut, bytes) = proxy.counts();
+        connections += forwarded;
+        connections_cut += cut;
+        bytes_carried += bytes;
+    }
     report.measure("acknowledged", ledger.promises());
     report.measure("lost", 0);
     report.measure("datasets", datasets);
-    report.measure("connections", sum(|counts| counts.0));
-    report.measure("connections_cut", sum(|counts| counts.1));
-    report.measure("bytes_carried", sum(|counts| counts.2));
+    report.measure("connections", connections);
+    report.measure("connections_cut", connections_cut);
+    report.measure("bytes_carried", bytes_carried);
     Ok(Outcome::Passed)
 }
 
 /// Puts a proxy between each pair of nodes, and makes the nodes dial only the proxies. Discovery is
 /// turned off, because it would bypass them.
-fn connect(cluster: &mut Cluster, options: &Options) -> anyhow::Result<Vec<Proxy>> {
+fn connect_through_proxies(cluster: &mut Cluster, options: &Options) -> anyhow::Result<Vec<Proxy>> {
     let mut chance = options.chance();
     let mut ports = Vec::new();
     for member in &cluster.members {
@@ -93,13 +99,13 @@ fn connect(cluster: &mut Cluster, options: &Options) -> anyhow::Result<Vec<Proxy
         ports.push(port.parse::<u16>()?);
     }
     let mut proxies = Vec::new();
-    for (own, member) in cluster.members.iter_mut().enumerate() {
+    for (dialler, member) in cluster.members.iter_mut().enumerate() {
         member.peers.clear();
         member.discover = false;
-        for (_, port) in ports.iter().enumerate().filter(|(other, _)| *other != own) {
+        for (_, port) in ports.iter().enumerate().filter(|(other, _)| *other != dialler) {
             let to = SocketAddr::from((Ipv4Addr::LOCALHOST, *port));
-            let seed = crate::chance::Chance::new(chance.number());
-            let proxy = Proxy::start(to, WEATHER, seed)?;
+            let proxy_chance = crate::chance::Chance::new(chance.number());
+            let proxy = Proxy::start(to, WEATHER, proxy_chance)?;
             member.peers.push(proxy.address());
             proxies.push(proxy);
         }

@@ -101,18 +101,18 @@ impl Ledger {
     /// Fetches acknowledged publications from a node's store, bypassing its search index, and
     /// records their positions. Fails if one is missing.
     pub fn look_up(&mut self, client: &Client, promised: &[Acknowledged]) -> anyhow::Result<()> {
-        for one in promised {
-            let id = one.entity.to_string();
+        for publication in promised {
+            let id = publication.entity.to_string();
             let bytes = client.record(&id).map_err(|error| {
-                missing(format_args!("{} was acknowledged but is lost: {error}", one.iri))
+                missing(format_args!("{} was acknowledged but is lost: {error}", publication.iri))
             })?;
             let record = Record::decode(bytes)?;
             ensure!(
-                record.entity() == one.entity,
+                record.entity() == publication.entity,
                 "the request for {id} returned a different record"
             );
-            let named = format!("record {}", record.id());
-            self.note(record.agency(), record.position(), named)?;
+            let record_label = format!("record {}", record.id());
+            self.note(record.agency(), record.position(), record_label)?;
         }
         Ok(())
     }
@@ -152,12 +152,20 @@ impl Ledger {
 
     /// Checks that a node's holdings include every acknowledged publication.
     pub fn check_promises(&self, member: &Member, holdings: &Holdings) -> anyhow::Result<()> {
-        let lost: Vec<&Acknowledged> =
-            self.acknowledged.values().filter(|one| !holdings.contains_key(&one.entity)).collect();
-        let named: Vec<String> = lost
+        let lost: Vec<&Acknowledged> = self
+            .acknowledged
+            .values()
+            .filter(|publication| !holdings.contains_key(&publication.entity))
+            .collect();
+        let examples: Vec<String> = lost
             .iter()
             .take(NAMED_MAX)
-            .map(|one| format!("{} (before {}:{})", one.iri, one.position.epoch, one.position.seq))
+            .map(|publication| {
+                format!(
+                    "{} (before {}:{})",
+                    publication.iri, publication.position.epoch, publication.position.seq
+                )
+            })
             .collect();
         ensure!(
             lost.is_empty(),
@@ -165,7 +173,7 @@ impl Ledger {
             lost.len(),
             self.acknowledged.len(),
             member.sample.name,
-            named.join(", ")
+            examples.join(", ")
         );
         Ok(())
     }
@@ -174,25 +182,25 @@ impl Ledger {
     /// publication is lost, and that no position was used twice. Returns the number of datasets on
     /// each node.
     pub fn audit(&mut self, cluster: &Cluster) -> anyhow::Result<usize> {
-        let mut first: Option<(String, Holdings)> = None;
+        let mut first_node: Option<(String, Holdings)> = None;
         for member in &cluster.members {
             let holdings = self.survey(&member.client)?;
             self.check_promises(member, &holdings)?;
             let name = &member.sample.name;
-            match &first {
-                Some((one, expected)) => ensure!(
+            match &first_node {
+                Some((first_name, expected)) => ensure!(
                     *expected == holdings,
-                    "the nodes of {one} and {name} hold different records: {} and {} of them, {} \
-                     in common",
+                    "the nodes of {first_name} and {name} hold different records: {} and {} of \
+                     them, {} in common",
                     expected.len(),
                     holdings.len(),
                     expected.iter().filter(|(id, held)| holdings.get(id) == Some(held)).count()
                 ),
-                None => first = Some((name.clone(), holdings)),
+                None => first_node = Some((name.clone(), holdings)),
             }
         }
         check_digests(cluster)?;
-        Ok(first.map_or(0, |(_, holdings)| holdings.len()))
+        Ok(first_node.map_or(0, |(_, holdings)| holdings.len()))
     }
 }
 
@@ -214,15 +222,17 @@ fn check_digests(cluster: &Cluster) -> anyhow::Result<()> {
     let mut expected = None;
     for member in &cluster.members {
         let root = member.client.status()?.value.root;
-        let sets: BTreeMap<_, _> = agencies(&member.client)?
+        let agency_digests: BTreeMap<_, _> = agencies(&member.client)?
             .into_iter()
-            .map(|one| (one.id, (one.position, one.head, one.digest, one.records)))
+            .map(|agency| {
+                (agency.id, (agency.position, agency.head, agency.digest, agency.records))
+            })
             .collect();
-        let found = (root, sets);
+        let digests = (root, agency_digests);
         match &expected {
-            None => expected = Some(found),
+            None => expected = Some(digests),
             Some(expected) => ensure!(
-                *expected == found,
+                *expected == digests,
                 "the node of {} has different digests from the first node",
                 member.sample.name
             ),

@@ -39,11 +39,11 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     if let Some(why) = SplitNetwork::obstacle() {
         return Ok(Outcome::Skipped(format!("network namespaces are unavailable: {why}")));
     }
-    enter(options, report)
+    play_in_child_namespace(options, report)
 }
 
 /// Runs the scenario in a child process with its own namespaces, and takes over its result.
-fn enter(options: &Options, report: &mut Report) -> anyhow::Result<Outcome> {
+fn play_in_child_namespace(options: &Options, report: &mut Report) -> anyhow::Result<Outcome> {
     let mut command = Command::new("unshare");
     command.args(["--net", "--mount"]).arg(&options.program);
     command.args(["scenario", "partition", "--inside", "--json", "--seed"]);
@@ -55,10 +55,10 @@ fn enter(options: &Options, report: &mut Report) -> anyhow::Result<Outcome> {
         command.arg("--data").arg(data);
     }
 
-    let mut inside = command.stdin(Stdio::null()).stdout(Stdio::piped()).spawn()?;
+    let mut child = command.stdin(Stdio::null()).stdout(Stdio::piped()).spawn()?;
     let mut line = String::new();
-    inside.stdout.take().context("the child process has no stdout")?.read_to_string(&mut line)?;
-    inside.wait()?;
+    child.stdout.take().context("the child process has no stdout")?.read_to_string(&mut line)?;
+    child.wait()?;
 
     let result: serde_json::Value =
         serde_json::from_str(&line).context("the child process printed invalid JSON")?;
@@ -93,9 +93,11 @@ fn play_inside(options: &Options, report: &mut Report) -> anyhow::Result<Outcome
         member.settle(http, format!("/ip4/{}/tcp/4801", peer_address(number)))?;
         member.wrapper = network.wrapper(number)?;
     }
-    let listen: Vec<String> = cluster.members.iter().map(|one| one.p2p.clone()).collect();
+    let listen_addresses: Vec<String> =
+        cluster.members.iter().map(|member| member.p2p.clone()).collect();
     for member in &mut cluster.members {
-        member.peers = listen.iter().filter(|peer| **peer != member.p2p).cloned().collect();
+        member.peers =
+            listen_addresses.iter().filter(|peer| **peer != member.p2p).cloned().collect();
     }
 
     cluster.start_all()?;
@@ -106,12 +108,20 @@ fn play_inside(options: &Options, report: &mut Report) -> anyhow::Result<Outcome
 
     let rounds = options.rounds.unwrap_or(ROUNDS);
     let mut ledger = Ledger::default();
-    let mut healed = Vec::new();
+    let mut healing_times = Vec::new();
     let mut lengths = CUT.iter().cycle();
     for round in 1..=rounds {
-        let cut = *lengths.next().context("no partition length is defined")?;
-        report.say(format_args!("round {round}: partitioning the network for {} s", cut.as_secs()));
-        healed.push(split(&mut cluster, &network, &mut ledger, cut)?);
+        let partition_length = *lengths.next().context("no partition length is defined")?;
+        report.say(format_args!(
+            "round {round}: partitioning the network for {} s",
+            partition_length.as_secs()
+        ));
+        healing_times.push(partition_and_heal(
+            &mut cluster,
+            &network,
+            &mut ledger,
+            partition_length,
+        )?);
     }
 
     let datasets = ledger.audit(&cluster)?;
@@ -119,17 +129,17 @@ fn play_inside(options: &Options, report: &mut Report) -> anyhow::Result<Outcome
     report.measure("acknowledged", ledger.promises());
     report.measure("lost", 0);
     report.measure("datasets", datasets);
-    report.measure_times("equal_after_healing", healed);
+    report.measure_times("equal_after_healing", healing_times);
     Ok(Outcome::Passed)
 }
 
 /// Partitions the network while both halves publish, reconnects it, and returns the time until all
 /// nodes have converged.
-fn split(
+fn partition_and_heal(
     cluster: &mut Cluster,
     network: &SplitNetwork,
     ledger: &mut Ledger,
-    cut: Duration,
+    partition_length: Duration,
 ) -> anyhow::Result<Duration> {
     let clients: Vec<_> = cluster.members.iter().map(|member| member.client.clone()).collect();
     let [left, right, other_left, other_right, ..] = clients.as_slice() else {
@@ -137,14 +147,16 @@ fn split(
     };
     network.connect_halves(false)?;
     let begun = Instant::now();
-    for (author, neighbour, beyond) in [(left, other_left, right), (right, other_right, left)] {
+    for (author, neighbour, across_partition) in
+        [(left, other_left, right), (right, other_right, left)]
+    {
         let published = publishing::publish(author, PUBLISHED, HEALED_WITHIN)?;
         let last = published.last().context("nothing was published")?.clone();
         wait_until_visible(neighbour, &last, HEALED_WITHIN)?;
-        ensure!(!is_visible(beyond, &last), "the two halves can still reach each other");
+        ensure!(!is_visible(across_partition, &last), "the two halves can still reach each other");
         ledger.remember(published);
     }
-    sleep(cut.saturating_sub(begun.elapsed()));
+    sleep(partition_length.saturating_sub(begun.elapsed()));
     network.connect_halves(true)?;
     let healing = Instant::now();
     cluster.agree_within(HEALED_WITHIN, u64::try_from(ledger.promises())?)?;

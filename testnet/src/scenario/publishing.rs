@@ -43,20 +43,23 @@ struct Shared {
 }
 
 impl Publishing {
-    /// Starts `each` publisher threads for every client.
-    pub fn start(clients: &[Client], each: usize) -> Self {
+    /// Starts `threads_per_client` publisher threads for every client.
+    pub fn start(clients: &[Client], threads_per_client: usize) -> Self {
         let stop = Arc::new(AtomicBool::new(false));
         let shared = Arc::new(Shared {
             held: clients.iter().map(|_| AtomicBool::new(false)).collect(),
             under_way: clients.iter().map(|_| AtomicU64::new(0)).collect(),
             ..Shared::default()
         });
-        let publishers = clients.iter().enumerate().flat_map(|one| vec![one; each]);
+        let publishers = clients
+            .iter()
+            .enumerate()
+            .flat_map(|indexed_client| vec![indexed_client; threads_per_client]);
         let threads = publishers.map(|(index, client)| {
             let client = client.clone();
             let stop = Arc::clone(&stop);
             let shared = Arc::clone(&shared);
-            thread::spawn(move || publish_on(index, &client, &stop, &shared))
+            thread::spawn(move || publish_until_stopped(index, &client, &stop, &shared))
         });
         let threads = threads.collect();
         Self { stop, shared, threads }
@@ -113,7 +116,7 @@ fn locked<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
-fn publish_on(
+fn publish_until_stopped(
     index: usize,
     client: &Client,
     stop: &AtomicBool,
@@ -203,13 +206,13 @@ pub fn publish(
     count: u32,
     patience: Duration,
 ) -> anyhow::Result<Vec<Acknowledged>> {
-    let mut done = Vec::new();
+    let mut publications = Vec::new();
     for _ in 0..count {
         let dataset = dataset("");
         let begun = Instant::now();
         loop {
             match client.publish(&dataset, PublishOptions::default()) {
-                Ok(answer) => break done.push(acknowledged(answer.value)),
+                Ok(answer) => break publications.push(acknowledged(answer.value)),
                 Err(error) if passing(&error).is_some() && begun.elapsed() < patience => {
                     sleep(RETRY);
                 }
@@ -219,19 +222,24 @@ pub fn publish(
             }
         }
     }
-    Ok(done)
+    Ok(publications)
 }
 
 /// Waits until a node has an acknowledged publication, and returns the time that it took.
 pub fn wait_until_visible(
     client: &Client,
-    one: &Acknowledged,
+    publication: &Acknowledged,
     patience: Duration,
 ) -> anyhow::Result<Duration> {
     let begun = Instant::now();
-    while !is_visible(client, one) {
+    while !is_visible(client, publication) {
         if begun.elapsed() > patience {
-            bail!("{} has not reached {} after {} s", one.iri, client.node(), patience.as_secs());
+            bail!(
+                "{} has not reached {} after {} s",
+                publication.iri,
+                client.node(),
+                patience.as_secs()
+            );
         }
         sleep(Duration::from_millis(5));
     }

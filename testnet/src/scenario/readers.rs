@@ -47,25 +47,25 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     report.say(format_args!("imported {datasets} datasets; starting {READERS} readers"));
     let agency = client.status()?.value.agency.to_string();
     let readers = Readers::start(&clients, &agency, datasets);
-    let mut imports = Vec::new();
+    let mut import_times = Vec::new();
     for round in 1..=rounds {
         let begun = Instant::now();
         let changed = import(client, &catalogue(datasets, round), datasets)?;
         ensure!(changed == u64::from(datasets), "round {round} changed only {changed} datasets");
-        imports.push(begun.elapsed());
+        import_times.push(begun.elapsed());
         readers.check()?;
         if round.is_multiple_of(10) {
             report.say(format_args!("{round} imports done"));
         }
     }
-    let read = readers.stop()?;
+    let totals = readers.stop()?;
     cluster.wait_for_agreement(u64::from(datasets))?;
-    report.measure_times("import", imports);
+    report.measure_times("import", import_times);
     report.measure("imports", rounds);
     report.measure("changed", u64::from(rounds) * u64::from(datasets));
-    report.measure("pages", read.pages);
-    report.measure("searches_whole", read.searches);
-    report.measure("catalogues_whole", read.catalogues);
+    report.measure("pages", totals.pages);
+    report.measure("searches_whole", totals.searches);
+    report.measure("catalogues_whole", totals.catalogues);
     report.measure("short_pages", 0);
     Ok(Outcome::Passed)
 }
@@ -146,15 +146,15 @@ impl Readers {
             thread::spawn(move || {
                 let reads_rdf = number % RDF_TWO_IN < 2;
                 while !stop.load(Ordering::Relaxed) {
-                    let read = if reads_rdf {
+                    let result = if reads_rdf {
                         read_rdf(&client, &agency, datasets, &counts)
                     } else {
                         read_pages(&client, datasets, &counts)
                     };
-                    if read.is_err() {
+                    if result.is_err() {
                         failed.store(true, Ordering::Relaxed);
                     }
-                    read?;
+                    result?;
                 }
                 Ok(())
             })

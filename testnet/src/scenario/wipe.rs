@@ -38,48 +38,54 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
     ensure!(imported.created == u64::from(records), "only {} were imported", imported.created);
     let statuses = cluster.agree_within(patience, u64::from(records))?;
     report.measure_time("replicated", importing.elapsed());
-    let mine = statuses.first().context("the cluster has too few nodes")?.agency;
+    let owner_agency = statuses.first().context("the cluster has too few nodes")?.agency;
 
     report.say("all three nodes have the catalogue; listing the publisher's records");
     let mut ledger = Ledger::default();
-    let before = ledger.survey(&owner)?;
-    let digest = owner.agency(&mine.to_string())?.value.digest;
-    let epoch = ledger.last(&mine).context("the agency has published nothing")?.epoch;
+    let holdings_before = ledger.survey(&owner)?;
+    let digest = owner.agency(&owner_agency.to_string())?.value.digest;
+    let epoch_before =
+        ledger.last(&owner_agency).context("the agency has published nothing")?.epoch;
 
     cluster.member(0)?.kill()?;
     cluster.member(0)?.wipe_all_but(&KEY_FILES)?;
     report.say(format_args!("deleted its data folder, except for {}", KEY_FILES.join(", ")));
     let begun = Instant::now();
     cluster.launch(0)?;
-    let whole = cluster.wait_longer_for(0, patience, "the catalogue's recovery", |status| {
+    let recovered = cluster.wait_longer_for(0, patience, "the catalogue's recovery", |status| {
         status.state == NodeState::Ready
             && status.behind == 0
             && status.search_behind == 0
             && status.datasets >= u64::from(records)
     })?;
     report.measure_time("whole", begun.elapsed());
-    ensure!(whole.agency == mine, "the node restarted as a different agency");
+    ensure!(recovered.agency == owner_agency, "the node restarted as a different agency");
     ensure!(
-        owner.agency(&mine.to_string())?.value.digest == digest,
+        owner.agency(&owner_agency.to_string())?.value.digest == digest,
         "the recovered catalogue has a different digest"
     );
     let acknowledged = publishing::publish(&owner, 1, patience)?;
     report.measure_time("published", begun.elapsed());
-    let first = acknowledged.first().context("nothing was published")?.position;
+    let first_after_wipe = acknowledged.first().context("nothing was published")?.position;
     ledger.remember(acknowledged);
     cluster.agree_within(patience, u64::from(records) + 1)?;
     report.measure_time("equal", begun.elapsed());
 
     report.say("the node has recovered and published again; comparing records with the originals");
-    ensure!(first.epoch > epoch, "the new epoch {} is not above {epoch}", first.epoch);
-    let after = ledger.survey(&owner)?;
-    let lost = before.iter().filter(|(id, held)| after.get(id) != Some(held)).count();
-    ensure!(lost == 0, "{lost} of {} records are lost or changed", before.len());
-    check_peer(&mut ledger, &cluster, mine, after.len())?;
-    report.measure("records", before.len());
+    ensure!(
+        first_after_wipe.epoch > epoch_before,
+        "the new epoch {} is not above {epoch_before}",
+        first_after_wipe.epoch
+    );
+    let holdings_after = ledger.survey(&owner)?;
+    let lost =
+        holdings_before.iter().filter(|(id, held)| holdings_after.get(id) != Some(held)).count();
+    ensure!(lost == 0, "{lost} of {} records are lost or changed", holdings_before.len());
+    check_peer(&mut ledger, &cluster, owner_agency, holdings_after.len())?;
+    report.measure("records", holdings_before.len());
     report.measure("lost", lost);
-    report.measure("epoch_before", epoch);
-    report.measure("epoch_after", first.epoch);
+    report.measure("epoch_before", epoch_before);
+    report.measure("epoch_after", first_after_wipe.epoch);
     report.measure("positions_used_twice", 0);
     Ok(Outcome::Passed)
 }
@@ -89,19 +95,20 @@ pub(super) fn play(options: &Options, report: &mut Report) -> anyhow::Result<Out
 fn check_peer(
     ledger: &mut Ledger,
     cluster: &Cluster,
-    mine: AgencyId,
+    owner_agency: AgencyId,
     datasets: usize,
 ) -> anyhow::Result<()> {
     let peer = cluster.members.get(1).context("the cluster has too few nodes")?;
     let holdings = ledger.survey(&peer.client)?;
     ledger.check_promises(peer, &holdings)?;
     ensure!(holdings.len() == datasets, "a peer has {} datasets, not {datasets}", holdings.len());
-    let own = cluster.members.first().context("the cluster has too few nodes")?;
-    let summary = |client: &dela_cli::Client| client.agency(&mine.to_string());
-    let one = summary(&own.client)?.value;
-    let other = summary(&peer.client)?.value;
+    let owner = cluster.members.first().context("the cluster has too few nodes")?;
+    let summary = |client: &dela_cli::Client| client.agency(&owner_agency.to_string());
+    let at_owner = summary(&owner.client)?.value;
+    let at_peer = summary(&peer.client)?.value;
     ensure!(
-        (one.digest, one.head, one.records) == (other.digest, other.head, other.records),
+        (at_owner.digest, at_owner.head, at_owner.records)
+            == (at_peer.digest, at_peer.head, at_peer.records),
         "the agency and its peer hold different catalogues"
     );
     Ok(())

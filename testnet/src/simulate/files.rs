@@ -20,7 +20,7 @@ pub(super) fn run(arguments: &Arguments) -> anyhow::Result<()> {
     arguments.for_each_seed(|seed| {
         let result = Simulation::new(seed).run();
         if !arguments.quiet || result.is_err() {
-            crate::print(&line(seed, &result));
+            crate::print(&describe_run(seed, &result));
         }
         summary.lock().unwrap_or_else(PoisonError::into_inner).add(result);
     })?;
@@ -42,7 +42,7 @@ fn replay(seed: u64, quiet: bool) -> anyhow::Result<()> {
     for line in simulation.trace() {
         crate::print(line);
     }
-    crate::print(&line(seed, &result));
+    crate::print(&describe_run(seed, &result));
     result?;
     Ok(())
 }
@@ -51,7 +51,7 @@ fn days_to_heal(outcome: &Outcome) -> u64 {
     outcome.healed_after.as_secs() / SECONDS_PER_DAY
 }
 
-fn line(seed: u64, result: &Result<Outcome, Failure>) -> String {
+fn describe_run(seed: u64, result: &Result<Outcome, Failure>) -> String {
     match result {
         Ok(outcome) => format!(
             "seed {seed}: run {}, quiet after {} days, {} files, {} lies",

@@ -8,23 +8,26 @@ use crate::model::violation::Invariant;
 
 impl Check<'_> {
     /// Checks that the specification's first id leads to its present author.
-    pub(super) fn author(self) -> anyhow::Result<()> {
+    pub(super) fn check_author(self) -> anyhow::Result<()> {
         if !self.model.is_calm() || !self.model.nodes[self.node].is_in_federation() {
             return Ok(());
         }
         let path = format!("/api/v1/specifications/{}", self.system.specification);
         self.system.wait(|| {
-            let found = self.system.apis[self.node].get(&path)?.json()?;
-            let is_right = found["agency"] == self.system.agencies[self.model.author];
-            Invariant::OneAnswer.require(is_right, || {
+            let specification = self.system.apis[self.node].get(&path)?.json()?;
+            let names_author = specification["agency"] == self.system.agencies[self.model.author];
+            Invariant::OneAnswer.require(names_author, || {
                 let [node, author] = [NODES[self.node], NODES[self.model.author]];
-                format!("the specification at {node} is by {}, not {author}", found["agency_name"])
+                format!(
+                    "the specification at {node} is by {}, not {author}",
+                    specification["agency_name"]
+                )
             })
         })
     }
 
     /// Checks that each member's latest notice is shown, and no leaver's.
-    pub(super) fn notices(self) -> anyhow::Result<()> {
+    pub(super) fn check_notices(self) -> anyhow::Result<()> {
         // Releases up to 0.5.0 have no such route.
         if !self.model.has_notices {
             return Ok(());
@@ -32,7 +35,7 @@ impl Check<'_> {
         for (author, agency) in self.model.nodes.iter().enumerate() {
             let expected = match agency.standing {
                 Standing::Revoked if author != self.node => None,
-                Standing::Member | Standing::Moved if self.is_current(author) => {
+                Standing::Member | Standing::Moved if self.has_latest_records_of(author) => {
                     agency.catalogue.notice
                 }
                 _ => continue,

@@ -19,8 +19,8 @@ pub(in crate::model) fn check_links(
         nodes.dedup();
         for node in nodes.into_iter().filter(|node| model.nodes[*node].is_running()) {
             let check = Check { system, model, node };
-            let is_shown = system.wait(|| check.link(path, link))?;
-            if let (true, Promise::Citation(cited)) = (is_shown, &mut link.promise) {
+            let is_shown = system.wait(|| check.check_link(path, link))?;
+            if is_shown && let Promise::Citation(cited) = &mut link.promise {
                 cited.shown_at.insert(node);
             }
         }
@@ -30,16 +30,16 @@ pub(in crate::model) fn check_links(
 
 impl Check<'_> {
     /// Returns whether the link gives rows.
-    fn link(self, path: &str, link: &Link) -> anyhow::Result<bool> {
+    fn check_link(self, path: &str, link: &Link) -> anyhow::Result<bool> {
         let response = self.system.apis[self.node].get(path)?;
         let shown = markers(&response.body);
-        let secrets = self.secrets();
+        let secrets = self.secret_editions();
         let leak = shown.iter().find_map(|edition| secrets.get_key_value(edition));
         Invariant::NothingPrivate
             .require(leak.is_none(), || format!("{leak:?} is in {response}"))?;
 
         match &link.promise {
-            Promise::Citation(cited) => self.citation(path, link, cited, &response)?,
+            Promise::Citation(cited) => self.check_citation(path, link, cited, &response)?,
             Promise::Latest(file) if !link.has_ended && self.knows_dataset(link) => {
                 let expected = latest_editions(link.dataset(self.model), *file);
                 let may_change = link.holders(self.model).iter().any(|holder| {
@@ -55,34 +55,25 @@ impl Check<'_> {
         Ok(response.is_success())
     }
 
-    fn citation(
+    fn check_citation(
         self,
         path: &str,
         link: &Link,
         cited: &Cited,
         response: &Response,
     ) -> anyhow::Result<()> {
-        let holders = link.holders(self.model);
         if response.is_success() {
-            let knows_mask = holders.last().is_some_and(|holder| self.is_current(*holder));
-            Invariant::NothingPrivate
-                .require(!(knows_mask && cited.is_masked_since(self.model)), || {
-                    format!("a citation outlasts a new mask: {response}")
-                })?;
-            return Invariant::LastingLinks
-                .require(figure_in(path, &response.body) == cited.figure, || {
-                    format!("the citation of {:?} has another figure: {response}", cited.editions)
-                });
+            return self.check_served_citation(path, link, cited, response);
         }
 
         // A node that lags behind must still have what it has shown before.
-        let has_shown = cited.shown_at.contains(&self.node)
-            && holders.len() == 1
-            && self.model.is_calm()
+        let was_handed_over = link.holders(self.model).len() != 1;
+        let is_reachable = self.model.is_calm()
             && self.model.nodes[link.publisher].standing == Standing::Member
             && self.model.nodes[self.node].is_in_federation();
+        let has_shown = cited.shown_at.contains(&self.node) && !was_handed_over && is_reachable;
         let is_known = self.knows_dataset(link);
-        let is_right = if link.has_ended {
+        let may_fail = if link.has_ended {
             // A restore without peers forgets the datasets that its backup lacks.
             let is_forgotten = link.dataset(self.model).access == Access::Unpublished
                 || (response.status == 404
@@ -91,9 +82,28 @@ impl Check<'_> {
         } else {
             !is_known && !has_shown
         };
-        Invariant::LastingLinks.require(is_right, || {
+        Invariant::LastingLinks.require(may_fail, || {
             let node = NODES[self.node];
             format!("the citation of {:?} fails at {node}: {response}", cited.editions)
+        })
+    }
+
+    fn check_served_citation(
+        self,
+        path: &str,
+        link: &Link,
+        cited: &Cited,
+        response: &Response,
+    ) -> anyhow::Result<()> {
+        let holders = link.holders(self.model);
+        let knows_mask = holders.last().is_some_and(|holder| self.has_latest_records_of(*holder));
+        let outlasts_mask = knows_mask && cited.is_masked_since(self.model);
+        Invariant::NothingPrivate
+            .require(!outlasts_mask, || format!("a citation outlasts a new mask: {response}"))?;
+
+        let has_same_figure = figure_in(path, &response.body) == cited.figure;
+        Invariant::LastingLinks.require(has_same_figure, || {
+            format!("the citation of {:?} has another figure: {response}", cited.editions)
         })
     }
 
@@ -102,6 +112,6 @@ impl Check<'_> {
         let holders = link.holders(self.model);
         self.model.is_calm()
             && holders.iter().all(|holder| self.has_records(*holder))
-            && holders.last().is_some_and(|holder| self.is_current(*holder))
+            && holders.last().is_some_and(|holder| self.has_latest_records_of(*holder))
     }
 }

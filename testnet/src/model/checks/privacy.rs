@@ -14,14 +14,14 @@ use crate::model::violation::Invariant;
 
 impl Check<'_> {
     /// Returns the editions that this node must not serve by now.
-    pub(super) fn secrets(self) -> BTreeMap<EditionId, Reason> {
+    pub(super) fn secret_editions(self) -> BTreeMap<EditionId, Reason> {
         let all = self.model.nodes.iter().flat_map(|agency| &agency.catalogue.secrets);
         let reached = all.filter(|(_, secret)| secret.reached.contains(&self.node));
         reached.map(|(edition, secret)| (*edition, secret.reason)).collect()
     }
 
-    pub(super) fn routes(self) -> anyhow::Result<()> {
-        let mut secrets = self.secrets();
+    pub(super) fn check_routes(self) -> anyhow::Result<()> {
+        let mut secrets = self.secret_editions();
         for edition in self.model.editions.iter().filter(|edition| edition.publisher != self.node) {
             if self.model.nodes[edition.publisher].standing == Standing::Revoked {
                 secrets.entry(edition.id).or_insert(Reason::Revoked);
@@ -45,22 +45,22 @@ impl Check<'_> {
     }
 
     /// Checks that no edition of a removed file can still be accepted.
-    pub(super) fn held_editions(self) -> anyhow::Result<()> {
+    pub(super) fn check_held_editions(self) -> anyhow::Result<()> {
         let secrets = &self.model.nodes[self.node].catalogue.secrets;
         let removed = secrets.iter().filter(|(_, secret)| secret.reason >= Reason::Removed);
-        let hashes: Vec<String> =
+        let removed_hashes: Vec<String> =
             removed.map(|(id, _)| self.model.editions[*id].held_hash()).collect();
         self.system.wait(|| {
-            let list = self.system.apis[self.node].read("/api/v1/held")?.to_string();
+            let held_list = self.system.apis[self.node].read("/api/v1/held")?.to_string();
             Invariant::NothingPrivate
-                .require(!hashes.iter().any(|hash| list.contains(hash)), || {
+                .require(!removed_hashes.iter().any(|hash| held_list.contains(hash)), || {
                     format!("an edition of a removed file waits for review at {}", NODES[self.node])
                 })
         })
     }
 
     /// Checks that the data folder has no redacted cell, except in a held original.
-    pub(super) fn redacted_cells(self) -> anyhow::Result<()> {
+    pub(super) fn check_redacted_cells(self) -> anyhow::Result<()> {
         if !self.model.nodes.iter().any(Node::redacts) {
             return Ok(());
         }
@@ -110,21 +110,10 @@ impl Check<'_> {
 
     /// Checks that the data folder has neither personal data nor an edition whose removal this node
     /// has confirmed. If its disk prevents the erasure, a problem is enough until it confirms.
-    pub(super) fn data_folder(self) -> anyhow::Result<()> {
+    pub(super) fn check_data_folder(self) -> anyhow::Result<()> {
         let agency = &self.model.nodes[self.node];
-        let mut removed = self.secrets();
-        removed.retain(|edition, reason| {
-            let is_own = self.model.editions[*edition].publisher == self.node;
-            // The store keeps the agency's own rows until the node can publish the removal.
-            let must_erase = if is_own {
-                agency.process == Process::Confirmed
-            } else {
-                agency.is_in_federation()
-            };
-            // A successor has no power over the former publisher's trash.
-            let access = agency.catalogue.datasets[self.model.editions[*edition].dataset].access;
-            *reason >= Reason::Removed && must_erase && (is_own || access != Access::HandedOver)
-        });
+        let mut removed = self.secret_editions();
+        removed.retain(|edition, reason| *reason >= Reason::Removed && self.must_erase(*edition));
 
         if removed.is_empty() {
             return Ok(());
@@ -146,6 +135,20 @@ impl Check<'_> {
             }
             Ok(())
         })
+    }
+
+    /// Returns whether this node must erase its copy of an edition that has been removed.
+    fn must_erase(self, id: EditionId) -> bool {
+        let agency = &self.model.nodes[self.node];
+        let edition = &self.model.editions[id];
+        if edition.publisher == self.node {
+            // The store keeps the agency's own rows until the node can publish the removal.
+            return agency.process == Process::Confirmed;
+        }
+
+        // A successor has no power over the former publisher's trash.
+        let access = agency.catalogue.datasets[edition.dataset].access;
+        agency.is_in_federation() && access != Access::HandedOver
     }
 
     /// Returns the hashes of the editions whose publishers list this node as having confirmed.
@@ -176,15 +179,19 @@ impl Check<'_> {
     }
 
     /// Checks that a removal of personal data does not wait for a member that is able to confirm.
-    pub(super) fn confirmations(self) -> anyhow::Result<()> {
+    pub(super) fn check_confirmations(self) -> anyhow::Result<()> {
         let publisher = &self.model.nodes[self.node];
         let secrets = publisher.catalogue.secrets.iter();
         let erased = secrets.filter(|(_, secret)| secret.reason == Reason::Erased);
-        let hashes: Vec<String> = erased.map(|(id, _)| self.model.editions[*id].hash()).collect();
-        if hashes.is_empty() || !self.model.is_calm() || publisher.standing != Standing::Member {
+        let erased_hashes: Vec<String> =
+            erased.map(|(id, _)| self.model.editions[*id].hash()).collect();
+        if erased_hashes.is_empty()
+            || !self.model.is_calm()
+            || publisher.standing != Standing::Member
+        {
             return Ok(());
         }
-        let is_able = |party: &&Value| {
+        let is_able_to_confirm = |party: &&Value| {
             self.model.nodes.iter().zip(&self.system.agencies).any(|(node, agency)| {
                 party["agency"] == *agency
                     && node.standing == Standing::Member
@@ -193,9 +200,9 @@ impl Check<'_> {
         };
         self.system.wait(|| {
             let mut removals = self.removals()?;
-            removals.retain(|removal| hashes.iter().any(|hash| removal["edition"] == *hash));
+            removals.retain(|removal| erased_hashes.iter().any(|hash| removal["edition"] == *hash));
             let mut waiting = removals.iter().flat_map(|removal| items(&removal["waiting"]));
-            let Some(party) = waiting.find(is_able) else { return Ok(()) };
+            let Some(party) = waiting.find(is_able_to_confirm) else { return Ok(()) };
             let node = NODES[self.node];
             let evidence = format!("a removal at {node} waits in vain for {}", party["name"]);
             Err(Invariant::NoFalseGreen.violated(evidence))

@@ -24,7 +24,7 @@ impl Check<'_> {
     }
 
     /// Returns each reason why a person is needed, with the start of its problem's id.
-    fn needs(self) -> Vec<(&'static str, &'static str)> {
+    fn reasons_to_need_person(self) -> Vec<(&'static str, &'static str)> {
         let agency = &self.model.nodes[self.node];
         let job = agency.local.job;
         let is_excluded = matches!(agency.standing, Standing::Suspended | Standing::Revoked)
@@ -45,24 +45,27 @@ impl Check<'_> {
         needs.into_iter().filter_map(|(applies, need, id)| applies.then_some((need, id))).collect()
     }
 
-    pub(super) fn problems(self) -> anyhow::Result<()> {
+    pub(super) fn check_problems(self) -> anyhow::Result<()> {
         let agency = &self.model.nodes[self.node];
         let node = NODES[self.node];
-        let needs = self.needs();
-        let is_well = needs.is_empty()
-            && self.model.is_calm()
-            && !agency.may_need_person
-            && !(self.model.listing.has_upload && self.model.listing.involved.contains(&self.node))
-            && agency.store != Store::Separate
-            && matches!(agency.local.job, None | Some(Job::Active));
+        let needs = self.reasons_to_need_person();
+        let may_count_upload_twice =
+            self.model.listing.has_upload && self.model.listing.involved.contains(&self.node);
+        let has_healthy_job = matches!(agency.local.job, None | Some(Job::Active));
+        let may_have_problem = agency.may_need_person
+            || may_count_upload_twice
+            || agency.store == Store::Separate
+            || !has_healthy_job;
+        let needs_nobody = needs.is_empty() && self.model.is_calm() && !may_have_problem;
         self.system.wait(|| {
             let problems = self.relevant_problems()?;
-            for (need, id) in &needs {
-                let is_reported = problems.iter().any(|found| text(&found["id"]).starts_with(id));
+            for (need, id_prefix) in &needs {
+                let is_reported =
+                    problems.iter().any(|problem| text(&problem["id"]).starts_with(id_prefix));
                 Invariant::NoFalseGreen
                     .require(is_reported, || format!("{node} has no problem although {need}"))?;
             }
-            match problems.iter().find(|problem| is_well && problem["state"] == "bad") {
+            match problems.iter().find(|problem| needs_nobody && problem["state"] == "bad") {
                 Some(problem) => Err(Invariant::NoFalseGreen
                     .violated(format!("{node} needs nobody, but has the problem {problem}"))),
                 None => Ok(()),

@@ -23,7 +23,8 @@ impl System {
     /// Fails unless a restore or a verification has succeeded, or has found only the damage of which
     /// the backup itself warned.
     pub(super) fn require_restored(&self, node: usize, output: &Output) -> anyhow::Result<()> {
-        let warnings = fs::read_to_string(self.outside(node, MESSAGES)).unwrap_or_default();
+        let warnings =
+            fs::read_to_string(self.path_outside_disk(node, MESSAGES)).unwrap_or_default();
         let is_expected = output.status.code() == Some(1) && warnings.contains("no intact copy");
         let findings = String::from_utf8_lossy(&output.stdout).into_owned();
         if is_expected { Ok(()) } else { require_success(output).context(findings) }
@@ -31,12 +32,12 @@ impl System {
 
     pub(super) fn back_up(&self, step: Step<'_>) -> anyhow::Result<()> {
         let node = step.operation.node;
-        let path = self.outside(node, "backup.tar");
+        let path = self.path_outside_disk(node, "backup.tar");
         self.wait_until_ready(node)?;
-        let output = self.delad(node, &["backup", &path.to_string_lossy()])?;
+        let output = self.run_delad(node, &["backup", &path.to_string_lossy()])?;
         let messages = String::from_utf8_lossy(&output.stderr);
         if output.status.success() {
-            fs::write(self.outside(node, MESSAGES), &output.stderr)?;
+            fs::write(self.path_outside_disk(node, MESSAGES), &output.stderr)?;
         }
         if step.before.nodes[node].is_damaged() {
             let is_reported = !output.status.success() || messages.contains("damaged");
@@ -44,14 +45,14 @@ impl System {
                 .require(is_reported, || format!("a backup ignores damaged state: {messages}"));
         }
         require_success(&output)?;
-        let verified = self.delad(node, &["backup", "--verify", &path.to_string_lossy()])?;
+        let verified = self.run_delad(node, &["backup", "--verify", &path.to_string_lossy()])?;
         self.require_restored(node, &verified)?;
 
-        let mut saved = markers(&fs::read(path)?).into_iter();
-        let private = saved.find(|edition| {
+        let mut saved_editions = markers(&fs::read(path)?).into_iter();
+        let private_edition = saved_editions.find(|edition| {
             *edition == REDACTED || step.before.editions[*edition].shape == Shape::Private
         });
-        Invariant::NothingPrivate.require(private.is_none(), || {
+        Invariant::NothingPrivate.require(private_edition.is_none(), || {
             format!("the backup of {} has a file that is stopped or unredacted", NODES[node])
         })
     }
@@ -68,30 +69,30 @@ impl System {
         command.args(["backup", "-"]).stdin(Stdio::null());
         let mut backup = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn()?;
         let mut archive = vec![0; ATTACHMENT_BYTES / 4];
-        let begun = backup.stdout.as_mut().context("no pipe")?.read_exact(&mut archive);
+        let first_read = backup.stdout.as_mut().context("no pipe")?.read_exact(&mut archive);
         // The request returns when the run has ended, or after two seconds if the backup delays it.
-        let job = self.request_run(step);
+        let job_path = self.request_run(step);
         let output = backup.wait_with_output()?;
         require_success(&output)?;
-        begun?;
-        fs::write(self.outside(node, MESSAGES), &output.stderr)?;
+        first_read?;
+        fs::write(self.path_outside_disk(node, MESSAGES), &output.stderr)?;
         archive.extend(output.stdout);
-        fs::write(self.outside(node, "backup.tar"), archive)?;
-        self.finish_run(step, &job?)
+        fs::write(self.path_outside_disk(node, "backup.tar"), archive)?;
+        self.finish_run(step, &job_path?)
     }
 
     pub(super) fn restore(&mut self, step: Step<'_>) -> anyhow::Result<()> {
         let node = step.operation.node;
         self.wait_for_replicas(step)?;
         self.cluster.members[node].kill()?;
-        let path = self.outside(node, "backup.tar");
+        let path = self.path_outside_disk(node, "backup.tar");
         let path = path.to_string_lossy();
 
         // A store on a volume of its own is lost with the disk. Otherwise the folder is still there.
         if self.store_volumes.remove(&node).is_some() {
             fs::remove_dir_all(self.data(node))?;
         }
-        self.require_restored(node, &self.delad(node, &["restore", "--replace", &path])?)?;
+        self.require_restored(node, &self.run_delad(node, &["restore", "--replace", &path])?)?;
         for entry in fs::read_dir(self.data(node))? {
             let entry = entry?;
             if entry.file_name().to_string_lossy().starts_with("before-restore-") {

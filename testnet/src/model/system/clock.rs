@@ -31,8 +31,8 @@ impl System {
         if step.operation.kind == Kind::NextHour {
             self.elapsed += 2 * HOUR;
         } else {
-            self.elapsed = self.next_month();
-            self.last_month = format!("{:.7}", date(self.elapsed.saturating_sub(15 * DAY)));
+            self.elapsed = self.offset_of_next_month();
+            self.last_month = format!("{:.7}", date_ahead(self.elapsed.saturating_sub(15 * DAY)));
         }
         for node in nodes.clone() {
             self.launch(node, step.after)?;
@@ -73,18 +73,18 @@ impl System {
 
     pub(super) fn run_with_wrong_clock(&mut self, step: Step<'_>) -> anyhow::Result<()> {
         let node = step.operation.node;
-        let (ahead, lasts) = match step.operation.kind {
-            Kind::WrongMonth => (self.next_month(), WRONG_MONTH_LASTS),
+        let (ahead, fault_duration) = match step.operation.kind {
+            Kind::WrongMonth => (self.offset_of_next_month(), WRONG_MONTH_LASTS),
             _ => (self.elapsed + 400 * DAY, WRONG_YEAR_LASTS),
         };
         self.stop(node, step.before)?;
         self.launch_at(node, step.after.nodes[node].store, ahead)?;
         // This is the length of the fault. A correct node does nothing that could be awaited.
-        sleep(lasts);
+        sleep(fault_duration);
         // A refused backup does no harm.
-        let spare = self.outside(node, "spare.tar");
+        let spare_backup = self.path_outside_disk(node, "spare.tar");
         let has_backed_up = step.operation.kind == Kind::BackUpAhead
-            && self.delad(node, &["backup", &spare.to_string_lossy()])?.status.success();
+            && self.run_delad(node, &["backup", &spare_backup.to_string_lossy()])?.status.success();
         self.stop(node, step.before)?;
         self.launch(node, step.after)?;
         self.wait_until_ready(node)?;
@@ -106,7 +106,7 @@ impl System {
         // A time that is further ahead than any interval came from a wrong clock, and is due too.
         let is_due = |next: &str| {
             Timestamp::parse_rfc3339(next).is_some_and(|next| {
-                next <= time(self.elapsed) || next > time(self.elapsed + 14 * DAY)
+                next <= time_ahead(self.elapsed) || next > time_ahead(self.elapsed + 14 * DAY)
             })
         };
         self.wait(|| {
@@ -128,21 +128,21 @@ impl System {
 
     /// Returns the offset of the tenth day of a later month. From the fourth day on, changes no
     /// longer count in the month before.
-    fn next_month(&self) -> Duration {
+    fn offset_of_next_month(&self) -> Duration {
         let mut ahead = self.elapsed + 15 * DAY;
-        while !date(ahead).ends_with("-10") {
+        while !date_ahead(ahead).ends_with("-10") {
             ahead += DAY;
         }
         ahead
     }
 }
 
-fn time(ahead: Duration) -> Timestamp {
+fn time_ahead(ahead: Duration) -> Timestamp {
     let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap_or_default();
     Timestamp::from_millis(0).after(now + ahead)
 }
 
 /// Returns the date at an offset from now, as in `2030-01-31`.
-fn date(ahead: Duration) -> String {
-    format!("{:.10}", time(ahead).to_string())
+fn date_ahead(ahead: Duration) -> String {
+    format!("{:.10}", time_ahead(ahead).to_string())
 }

@@ -22,7 +22,7 @@ impl System {
             member.p2p.clear();
             let agency = member.sample.name.clone();
             let join = ["--agency", &agency, "join", text(&invitation["invitation"])];
-            require_success(&self.delad(leaf, &join)?)?;
+            require_success(&self.run_delad(leaf, &join)?)?;
             self.launch_at(leaf, Store::Ordinary, Duration::ZERO)?;
         }
         for member in &self.cluster.members {
@@ -44,10 +44,10 @@ impl System {
         let agency = &self.agencies[leaf];
         match step.operation.kind {
             Kind::Suspend => {
-                self.decide(leaf, &json!({"kind": "suspend", "agency": agency}), "suspended")
+                self.pass_motion(leaf, &json!({"kind": "suspend", "agency": agency}), "suspended")
             }
             Kind::Readmit => {
-                self.decide(leaf, &json!({"kind": "admit", "agency": agency}), "member")
+                self.pass_motion(leaf, &json!({"kind": "admit", "agency": agency}), "member")
             }
             Kind::Rejoin => {
                 self.admit(leaf)?;
@@ -66,7 +66,7 @@ impl System {
                 let disposition = step.after.disposition();
                 let motion =
                     json!({"kind": "revoke", "agency": agency, "disposition": disposition});
-                self.decide(leaf, &motion, "revoked")?;
+                self.pass_motion(leaf, &motion, "revoked")?;
                 if step.before.author != step.after.author {
                     self.publish_specification()?;
                 }
@@ -77,7 +77,7 @@ impl System {
 
     fn admit(&self, leaf: usize) -> anyhow::Result<()> {
         let card = self.apis[leaf].read("/api/v1/federation/card")?;
-        self.decide(leaf, &json!({"kind": "admit", "card": card["card"]}), "member")
+        self.pass_motion(leaf, &json!({"kind": "admit", "card": card["card"]}), "member")
     }
 
     /// Waits until the hub's report counts no leaver, whether or not its records are kept.
@@ -97,7 +97,7 @@ impl System {
     }
 
     /// Passes a motion with the hub's vote, and waits until the federation's nodes know the standing.
-    fn decide(&self, leaf: usize, motion: &Value, standing: &str) -> anyhow::Result<()> {
+    fn pass_motion(&self, leaf: usize, motion: &Value, standing: &str) -> anyhow::Result<()> {
         self.apis[HUB].change("POST", "/api/v1/federation/motions", motion)?;
         self.wait_for_standing(leaf, standing)
     }
@@ -108,8 +108,12 @@ impl System {
                 let council = api.read("/api/v1/federation/council")?;
                 let mut members = items(&council["members"]).iter();
                 let entry = members.find(|member| member["agency"] == self.agencies[leaf]);
-                let known = entry.map_or("unknown", |entry| text(&entry["standing"]));
-                ensure!(known == standing, "at {name}, {} is still {known}", NODES[leaf]);
+                let known_standing = entry.map_or("unknown", |entry| text(&entry["standing"]));
+                ensure!(
+                    known_standing == standing,
+                    "at {name}, {} is still {known_standing}",
+                    NODES[leaf]
+                );
                 Ok(())
             })?;
         }

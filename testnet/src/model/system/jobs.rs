@@ -13,12 +13,16 @@ use crate::model::violation::Invariant;
 impl System {
     /// Makes a node's exports equal to the model's.
     pub(super) fn write_exports(&self, node: usize, model: &Model) -> anyhow::Result<()> {
-        let folder = self.outside(node, "exports");
+        let folder = self.path_outside_disk(node, "exports");
         for (number, export) in model.nodes[node].exports.iter().enumerate() {
             let path = folder.join(format!("{number}.csv"));
             let wanted = export.map(|edition| model.editions[edition].original());
+            let on_disk = fs::read_to_string(&path).ok();
+            if on_disk == wanted {
+                continue;
+            }
+
             match wanted {
-                _ if fs::read_to_string(&path).ok() == wanted => {}
                 Some(content) => {
                     let partial = path.with_extension("part");
                     fs::write(&partial, content)?;
@@ -44,12 +48,13 @@ impl System {
         self.wait_until_ready(node)?;
         self.write_exports(node, step.after)?;
         let from = format!("folder:exports/{}.csv", agency.exports.len() - 1);
-        let state = step.before.nodes[node].local.job;
-        if state.is_none() {
+        let job_before = step.before.nodes[node].local.job;
+        if job_before.is_none() {
             let dataset = &self.datasets[&(node, 0)];
             let file = &agency.job_file().name;
-            let new = json!({"dataset": dataset, "file": file, "from": from, "every_minutes": 60});
-            api.change("POST", "/api/v1/jobs", &new)?;
+            let new_job =
+                json!({"dataset": dataset, "file": file, "from": from, "every_minutes": 60});
+            api.change("POST", "/api/v1/jobs", &new_job)?;
         }
         let list = api.read("/api/v1/jobs")?;
         let job = items(&list["jobs"]).first().context("the job is gone")?;
@@ -57,7 +62,7 @@ impl System {
         if job["definition"]["from"] != from {
             api.change("PATCH", &path, &json!({"from": from}))?;
         }
-        if state.is_some_and(|state| state != Job::Active) {
+        if job_before.is_some_and(|state| state != Job::Active) {
             api.change("PATCH", &path, &json!({"is_paused": false}))?;
         }
         api.change("POST", &format!("{path}/run"), &Value::Null)?;
@@ -85,7 +90,7 @@ impl System {
         }
     }
 
-    pub(super) fn review(&self, step: Step<'_>) -> anyhow::Result<()> {
+    pub(super) fn review_held_edition(&self, step: Step<'_>) -> anyhow::Result<()> {
         match step.operation.kind {
             Kind::Accept => self.decide_on_held(step.operation.node, "POST", "/accept"),
             _ => self.decide_on_held(step.operation.node, "DELETE", ""),

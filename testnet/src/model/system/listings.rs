@@ -22,11 +22,11 @@ pub fn is_portal(source: &Value) -> bool {
 }
 
 /// Returns the IRI of a dataset after a number of changes.
-fn iri(dataset: usize, changes: usize) -> String {
+fn listed_iri(dataset: usize, changes: usize) -> String {
     format!("https://owner.example/{changes}/listed-{dataset}")
 }
 
-fn rows(dataset: usize) -> String {
+fn listed_csv(dataset: usize) -> String {
     let (word, sum) = LISTED_FILES[dataset];
     format!("recipient,granted\n{word} AB,{}\n{word} HB,1\n", sum - 1)
 }
@@ -38,16 +38,16 @@ fn file_path(dataset: usize) -> String {
 impl System {
     pub(super) fn change_listing(&mut self, step: Step<'_>) -> anyhow::Result<()> {
         let node = step.operation.node;
-        let changes = step.before.listing.iri_changes;
+        let iri_changes = step.before.listing.iri_changes;
         self.wait_until_ready(node)?;
         match step.operation.kind {
-            Kind::List => self.add_portal(node, true, changes),
+            Kind::List => self.add_portal(node, true, iri_changes),
             Kind::Unlist => {
                 self.apis[node].change("DELETE", &self.portal_path(node)?, &Value::Null).map(drop)
             }
             Kind::OwnerJoins => {
                 self.apis[node].change("PUT", "/api/v1/links", &json!({"is_on": true}))?;
-                self.add_portal(node, false, changes)
+                self.add_portal(node, false, iri_changes)
             }
             Kind::OwnerUploads => self.upload_listed_file(),
             Kind::ChangeIris => self.change_iris(step),
@@ -64,7 +64,7 @@ impl System {
                 let claim = format!(
                     "<{}> a <http://www.w3.org/ns/dcat#Dataset> ; <http://purl.org/dc/terms/title> \"Anspråk\" ; \
                      <http://purl.org/dc/terms/conformsTo> <{SPECIFICATION}> .",
-                    iri(0, changes)
+                    listed_iri(0, iri_changes)
                 );
                 let api = &self.apis[node];
                 api.send_patiently("POST", "/api/v1/datasets", "text/turtle", claim.as_bytes())?
@@ -80,19 +80,20 @@ impl System {
             {"name": "recipient", "type": "string"},
             {"name": "granted", "type": "integer", "dela:summing": "always"},
         ]);
-        let new = json!({"title": "Stöd", "iris": [SPECIFICATION], "schema": {"fields": fields}});
+        let specification =
+            json!({"title": "Stöd", "iris": [SPECIFICATION], "schema": {"fields": fields}});
         self.wait_until_ready(HUB)?;
-        let published = self.apis[HUB].change("POST", "/api/v1/specifications", &new)?;
+        let published = self.apis[HUB].change("POST", "/api/v1/specifications", &specification)?;
         text(&published["id"]).clone_into(&mut self.listed_specification);
 
         for dataset in 0..LISTED_FILES.len() {
-            self.site.serve(&file_path(dataset), Page::new("text/csv", rows(dataset)));
+            self.site.serve(&file_path(dataset), Page::new("text/csv", listed_csv(dataset)));
         }
         self.serve_catalogue(0);
         Ok(())
     }
 
-    fn serve_catalogue(&self, changes: usize) {
+    fn serve_catalogue(&self, iri_changes: usize) {
         let datasets = (0..LISTED_FILES.len()).map(|dataset| {
             let url = self.site.url(&file_path(dataset));
             format!(
@@ -100,7 +101,7 @@ impl System {
                  dct:publisher [ <http://xmlns.com/foaf/0.1/name> \"{}\" ] ;\n\
                  dcat:distribution [ dcat:downloadURL <{url}> ;\n\
                  dct:license <http://creativecommons.org/publicdomain/zero/1.0/> ] .\n",
-                iri(dataset, changes),
+                listed_iri(dataset, iri_changes),
                 AGENCIES[OWNER]
             )
         });
@@ -120,14 +121,15 @@ impl System {
         self.note_listings(node, changes)
     }
 
-    fn note_listings(&mut self, node: usize, changes: usize) -> anyhow::Result<()> {
+    fn note_listings(&mut self, node: usize, iri_changes: usize) -> anyhow::Result<()> {
         for dataset in 0..LISTED_FILES.len() {
-            let path = format!("/api/v1/datasets?iri={}", iri(dataset, changes));
+            let path = format!("/api/v1/datasets?iri={}", listed_iri(dataset, iri_changes));
             let id = self.wait(|| {
-                let found = self.apis[node].read(&path)?;
-                let mut found = items(&found["datasets"]).iter();
-                let own = found.find(|one| one["agency"] == self.agencies[node]);
-                Ok(text(&own.context("the harvest has not published a dataset")?["id"]).to_owned())
+                let page = self.apis[node].read(&path)?;
+                let mut listings = items(&page["datasets"]).iter();
+                let own_listing = listings.find(|listing| listing["agency"] == self.agencies[node]);
+                Ok(text(&own_listing.context("the harvest has not published a dataset")?["id"])
+                    .to_owned())
             })?;
             self.listings.insert((node, dataset), id);
         }
@@ -146,22 +148,22 @@ impl System {
             api.send_patiently("POST", "/api/v1/datasets", "text/turtle", description.as_bytes())?;
         let path =
             format!("/api/v1/datasets/{}/files?name=stod.csv", text(&published.json()?["id"]));
-        api.send_patiently("POST", &path, "text/csv", rows(0).as_bytes())?.json().map(drop)
+        api.send_patiently("POST", &path, "text/csv", listed_csv(0).as_bytes())?.json().map(drop)
     }
 
     fn change_iris(&mut self, step: Step<'_>) -> anyhow::Result<()> {
-        let changes = step.before.listing.iri_changes + 1;
-        self.serve_catalogue(changes);
+        let iri_changes = step.before.listing.iri_changes + 1;
+        self.serve_catalogue(iri_changes);
         self.listings.clear();
         if step.before.owner_publishes() {
             self.harvest_portal(OWNER)?;
-            self.note_listings(OWNER, changes)?;
+            self.note_listings(OWNER, iri_changes)?;
         }
         for lister in &step.before.listing.listers {
             self.harvest_portal(*lister)?;
         }
         let listers = step.before.active_listers();
-        listers.into_iter().try_for_each(|lister| self.note_listings(lister, changes))
+        listers.into_iter().try_for_each(|lister| self.note_listings(lister, iri_changes))
     }
 
     /// Harvests the catalogue, also if the source has been restored from a backup.

@@ -83,32 +83,37 @@ impl System {
         let profile = profile_iri(&self.agencies[node].parse()?);
         let name = &self.cluster.members[node].sample.name;
         let publisher = format!("<{profile}> <http://xmlns.com/foaf/0.1/name> \"{name}\" .");
-        let description = |access: &str| {
-            let more = format!(
+        let turtle_with_access = |access: &str| {
+            let further_properties = format!(
                 "dct:conformsTo <{SPECIFICATION}> ; dct:accessRights <{ACCESS_RIGHTS}/{access}> ; \
                  dct:publisher <{profile}> ;"
             );
-            describe(dataset.origin.unwrap_or(node), DATASETS[index], dataset.title, &more)
-                + &publisher
+            describe(
+                dataset.origin.unwrap_or(node),
+                DATASETS[index],
+                dataset.title,
+                &further_properties,
+            ) + &publisher
         };
         match step.operation.kind {
             Kind::Withdraw => self.take_away(step, "DELETE", &self.dataset_path(step), ""),
             Kind::Restrict => {
-                self.take_away(step, "POST", "/api/v1/datasets", &description("NON_PUBLIC"))
+                self.take_away(step, "POST", "/api/v1/datasets", &turtle_with_access("NON_PUBLIC"))
             }
             kind => {
-                let body = description("PUBLIC");
+                let body = turtle_with_access("PUBLIC");
                 let report = self.send(step, "POST", "/api/v1/datasets", "text/turtle", &body)?;
                 let id = text(&report.json()?["id"]).to_owned();
                 self.datasets.insert((node, index), id.clone());
 
                 let newest = dataset.files.iter().filter_map(|file| file.editions.last());
                 let hashes: Vec<String> =
-                    newest.map(|it| step.after.editions[*it].hash()).collect();
+                    newest.map(|edition| step.after.editions[*edition].hash()).collect();
                 match kind {
                     Kind::Reopen => {
                         hashes.iter().try_for_each(|hash| self.restore_from_trash(node, hash, None))
                     }
+                    // The dataset's id stands for all its files.
                     Kind::ReopenWhole if !hashes.is_empty() => {
                         self.restore_from_trash(node, &id, None)
                     }
@@ -123,8 +128,8 @@ impl System {
         let node = step.operation.node;
         self.wait_until_ready(node)?;
         self.stop(node, step.before)?;
-        let name = format!("Provverket {}", step.after.serial);
-        let former = std::mem::replace(&mut self.cluster.members[node].sample.name, name);
+        let new_name = format!("Provverket {}", step.after.serial);
+        let former_name = std::mem::replace(&mut self.cluster.members[node].sample.name, new_name);
         self.launch(node, step.after)?;
         let datasets = step.after.nodes[node].catalogue.datasets.iter().enumerate();
         for (index, _) in datasets.filter(|(_, dataset)| dataset.is_listed()) {
@@ -132,7 +137,11 @@ impl System {
             self.wait(|| {
                 let dataset = self.apis[node].read(&path)?;
                 let publisher = &dataset["resource"]["publisher"][0]["name"][0]["text"];
-                ensure!(*publisher != former, "{} still has the name {former}", DATASETS[index]);
+                ensure!(
+                    *publisher != former_name,
+                    "{} still has the name {former_name}",
+                    DATASETS[index]
+                );
                 Ok(())
             })?;
         }
@@ -143,16 +152,16 @@ impl System {
         let former = step.operation.node;
         let successor = step.before.successor(former);
         let id = &self.datasets[&(former, step.operation.dataset)];
-        let run = |action: &str, node: usize, other: usize| {
+        let request_handover = |action: &str, node: usize, other: usize| {
             let request = json!({"agency": self.agencies[other], "datasets": [id]});
             let report =
                 self.apis[node].change("POST", &format!("/api/v1/handover/{action}"), &request)?;
             ensure!(report["datasets"][0]["is_changed"] == true, "{action} gives {report}");
             Ok(text(&report["datasets"][0]["id"]).to_owned())
         };
-        let new_id = run("take", successor, former)?;
+        let new_id = request_handover("take", successor, former)?;
         // It is refused until the copy has arrived.
-        self.wait(|| run("give", former, successor))?;
+        self.wait(|| request_handover("give", former, successor))?;
         self.datasets.insert((successor, step.operation.dataset), new_id);
         Ok(())
     }
@@ -260,7 +269,7 @@ impl System {
         self.apis[step.operation.node].change("POST", &path, &Value::Null).map(drop)
     }
 
-    pub(super) fn keep(&self, step: Step<'_>) -> anyhow::Result<()> {
+    pub(super) fn change_kept_edition(&self, step: Step<'_>) -> anyhow::Result<()> {
         let node = step.operation.node;
         let [before, after] =
             [step.before, step.after].map(|model| &model.nodes[node].local.spared);
@@ -289,17 +298,19 @@ impl System {
         self.take_away(step, "DELETE", &path, "")
     }
 
-    pub(super) fn ask(&mut self, step: Step<'_>) -> anyhow::Result<()> {
+    pub(super) fn submit_question(&mut self, step: Step<'_>) -> anyhow::Result<()> {
         let api = &self.apis[step.operation.node];
         let page = self.wait(|| {
             let page = api.get("/ask")?;
             ensure!(page.is_success(), "{page}");
             Ok(String::from_utf8(page.body)?)
         })?;
-        let form = page.split("name=\"form\" value=\"").nth(1).context("the page has no form")?;
-        let form = form.split('"').next().unwrap_or_default();
+        let form_token =
+            page.split("name=\"form\" value=\"").nth(1).context("the page has no form")?;
+        let form_token = form_token.split('"').next().unwrap_or_default();
         let serial = step.after.serial;
-        let body = format!("form={form}&kind=question&title=Finns+uppgift+{serial}&text=Tack");
+        let body =
+            format!("form={form_token}&kind=question&title=Finns+uppgift+{serial}&text=Tack");
         let headers = [("content-type", "application/x-www-form-urlencoded")];
         let response = api.send("POST", "/ask", &headers, body.as_bytes())?;
         let path = response.location.clone().with_context(|| response.to_string())?;

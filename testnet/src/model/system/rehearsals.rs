@@ -25,12 +25,12 @@ impl System {
     pub(super) fn rehearse(&self, step: Step<'_>) -> anyhow::Result<()> {
         let node = step.operation.node;
         let folder = tempfile::tempdir()?;
-        let mut restore = self.delad_on(folder.path());
-        restore.args(["restore", "--rehearsal"]).arg(self.outside(node, "backup.tar"));
+        let mut restore = self.delad_command(folder.path());
+        restore.args(["restore", "--rehearsal"]).arg(self.path_outside_disk(node, "backup.tar"));
         self.require_restored(node, &restore.stdin(Stdio::null()).output()?)?;
 
         let address = format!("127.0.0.1:{}", free_ports(1)?[0]);
-        let mut start = self.delad_on(folder.path());
+        let mut start = self.delad_command(folder.path());
         start.args(["--http", &address]).stdin(Stdio::piped()).stderr(Stdio::null());
         let _process = Process(start.spawn()?);
 
@@ -43,7 +43,7 @@ impl System {
         erase_all_files(&api)
     }
 
-    fn delad_on(&self, data: &Path) -> Command {
+    fn delad_command(&self, data: &Path) -> Command {
         let mut command = Command::new(&self.settings.program);
         if !self.settings.program.ends_with("delad") {
             command.args(["node", "--"]);

@@ -29,14 +29,14 @@ impl Drop for FrozenNode {
 
 impl System {
     pub(super) fn take_snapshot(&self, node: usize) -> anyhow::Result<()> {
-        self.freeze_and_copy(node, &self.outside(node, "snapshot"))?;
+        self.freeze_and_copy(node, &self.path_outside_disk(node, "snapshot"))?;
         self.cluster.members[node].resume()
     }
 
     pub(super) fn take_snapshot_with_memory(&mut self, step: Step<'_>) -> anyhow::Result<()> {
         let node = step.operation.node;
         self.frozen.remove(&node);
-        let mut other = FrozenNode(self.twin(node, step.after.serial)?);
+        let mut other = FrozenNode(self.prepare_twin(node, step.after.serial)?);
         self.freeze_and_copy(node, &other.0.data)?;
         self.swap_process(node, &mut other);
         self.frozen.insert(node, other);
@@ -59,7 +59,7 @@ impl System {
             self.swap_process(node, &mut frozen);
             self.cluster.members[node].resume()?;
         } else {
-            replace_folder(self.data(node), &self.outside(node, "snapshot"))?;
+            replace_folder(self.data(node), &self.path_outside_disk(node, "snapshot"))?;
             self.launch(node, step.after)?;
         }
         self.continue_after_going_back(step)
@@ -72,7 +72,7 @@ impl System {
     }
 
     /// Returns a leaf with the settings of `node`, but with another data folder and port.
-    fn twin(&self, node: usize, serial: usize) -> anyhow::Result<Member> {
+    fn prepare_twin(&self, node: usize, serial: usize) -> anyhow::Result<Member> {
         let original = &self.cluster.members[node];
         let sample =
             Sample { folder: format!("{}/data-{serial}", NODES[node]), ..original.sample.clone() };

@@ -12,16 +12,17 @@ impl System {
         let api = &self.apis[node];
         match step.operation.kind {
             Kind::AddToken => {
-                let mut new = json!({"name": "script", "role": "publish"});
-                let place = step.operation.dataset;
-                let is_public =
-                    step.before.nodes[node].catalogue.datasets[place].access == Access::Public;
+                let mut new_token = json!({"name": "script", "role": "publish"});
+                let dataset_index = step.operation.dataset;
+                let is_public = step.before.nodes[node].catalogue.datasets[dataset_index].access
+                    == Access::Public;
+                // Every second token is limited to one dataset.
                 if is_public && step.after.serial.is_multiple_of(2) {
-                    new["dataset"] = json!(self.datasets[&(node, place)]);
+                    new_token["dataset"] = json!(self.datasets[&(node, dataset_index)]);
                 }
 
-                let made = api.change("POST", "/api/v1/tokens", &new)?;
-                self.tokens.insert((node, step.after.serial), text(&made["token"]).to_owned());
+                let created = api.change("POST", "/api/v1/tokens", &new_token)?;
+                self.tokens.insert((node, step.after.serial), text(&created["token"]).to_owned());
                 Ok(())
             }
             Kind::EnableToken => {
