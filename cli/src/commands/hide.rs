@@ -13,7 +13,7 @@ use crate::output::{Cut, Left, Output, Table, clean, moment};
 ///
 /// A hidden dataset is left out of this node's search results, web UI and exports, and a request
 /// for it returns the reason. The node still replicates it to peers, and other nodes are not
-/// affected. A specification can be hidden in the same way, by its id.
+/// affected. A specification, a campaign or a notice can be hidden in the same way, by its id.
 #[derive(Debug, Args)]
 pub(crate) struct HideArgs {
     /// The dataset: its id, id prefix, IRI, exact title or page URL; omit it to list the
