@@ -60,7 +60,7 @@ spec:
       initContainers:
         # Creates the agency if the volume has none.
         - name: init
-          image: &image registry.example/dela:0.5.0
+          image: &image registry.example/dela:0.6.0
           args: [init]
           env: &environment
             # A subfolder, because the root of a volume belongs to root and may hold lost+found.
