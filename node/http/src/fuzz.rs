@@ -6,7 +6,10 @@ use axum::http::header::{
 };
 use axum::http::{HeaderMap, HeaderValue};
 use dela_core::query::DatasetName;
+use dela_core::query::calendar::{parse_period, period_label};
+use dela_core::query::citation::Citation;
 use dela_search::{Filter, Term};
+use dela_tables::basis::period_in_name;
 
 use crate::access::Access;
 use crate::api::imports;
@@ -54,11 +57,25 @@ pub fn http_query(data: &[u8]) {
         }
     }
 
+    check_citation_and_periods(text);
     crate::compat::ckan::fuzz(text);
     drop(request::moment("modified_since", text));
     hydra::fuzz(text);
     ldes::fuzz(text);
     drop(json::<dela_protocol::api::NewDataset>(data));
+}
+
+/// Reads a text as a citation, a period and a file name. What is accepted can be written and read again.
+fn check_citation_and_periods(text: &str) {
+    if let Ok(citation) = text.parse::<Citation>() {
+        assert_eq!(citation.to_string().parse().ok(), Some(citation));
+    }
+    if let Some(days) = parse_period(text) {
+        assert_eq!(parse_period(&period_label(days)), Some(days));
+    }
+    if let Some(days) = period_in_name(text) {
+        assert!(days.first <= days.last, "the period ends before it begins");
+    }
 }
 
 /// Parses arbitrary bytes as the value of each header that the server reads.
