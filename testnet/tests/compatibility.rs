@@ -15,8 +15,8 @@ mod openapi;
 mod rust_api;
 mod settings;
 
-/// The folders with the snapshots of releases 0.1.0 to 0.5.0.
-const RELEASES: [&str; 5] = ["7a183b7", "a148f8ce", "0.3.0", "0.4.0", "0.5.0"];
+/// The folders with the snapshots of releases 0.1.0 to 0.6.0.
+const RELEASES: [&str; 6] = ["7a183b7", "a148f8ce", "0.3.0", "0.4.0", "0.5.0", "0.6.0"];
 
 fn snapshot(release: &str, name: &str) -> String {
     let text = fs::read_to_string(fixture(release, name)).expect("the snapshot can be read");

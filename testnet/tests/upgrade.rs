@@ -14,6 +14,7 @@ use std::process::Command;
 use crate::nodes::{Node, prepare_open_federation, prepare_single_node};
 use crate::outcome::{assert_contains, assert_contains_all, assert_lacks, run};
 
+mod release_0_6_0;
 mod stores;
 
 /// The folder of the fixture of release 0.1.0.

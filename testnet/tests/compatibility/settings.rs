@@ -8,13 +8,13 @@ use std::process::Command;
 
 use super::{PROGRAM, assert_unbroken, released_lines};
 
-/// Returns what `delad config` prints with this settings file and environment variable.
-fn print_settings(home: &Path, file: &str, variable: Option<(String, String)>) -> String {
+/// Returns what `delad config` prints with this settings file and these environment variables.
+fn print_settings(home: &Path, file: &str, variables: Vec<(String, String)>) -> String {
     let path = home.join("settings.toml");
     fs::write(&path, file).expect("the folder is writable");
     let mut command = Command::new(PROGRAM);
     command.args(["node", "--", "config", "--config"]).arg(path);
-    let output = command.env_clear().env("HOME", home).envs(variable).output();
+    let output = command.env_clear().env("HOME", home).envs(variables).output();
     String::from_utf8_lossy(&output.expect("the program starts").stdout).into_owned()
 }
 
@@ -42,24 +42,25 @@ impl<'a> Settings<'a> {
         Vec::from_iter(self.0.iter().map(|(key, value)| format!("{key} = {value}"))).join("\n")
     }
 
-    /// Returns the name and the value of the environment variable with the same meaning.
-    fn as_variable(&self) -> (String, String) {
-        let (first, value) = self.0[0];
-        let (name, text) = match first.rsplit_once('.') {
-            Some((table, _)) => {
-                let prefix = format!("{table}.");
-                let pair = |(key, value): &(&str, &str)| {
-                    format!("{}={value}", key.trim_start_matches(&prefix))
-                };
-                let inner =
-                    format!("{{{}}}", self.0.iter().map(pair).collect::<Vec<_>>().join(","));
-                // A variable cannot have dotted keys.
-                let mut path = table.split('.');
-                (path.next().unwrap(), path.rfold(inner, |text, key| format!("{{{key}={text}}}")))
-            }
-            None => (first, value.trim_matches('"').to_owned()),
+    /// Returns the names and the values of the environment variables with the same meaning.
+    fn as_variables(&self) -> Vec<(String, String)> {
+        let variable = |name: &str, text: String| (format!("DELA_{}", name.to_uppercase()), text);
+
+        let (first, _) = self.0[0];
+        let Some((table, _)) = first.rsplit_once('.') else {
+            let plain =
+                |(key, value): &(&str, &str)| variable(key, value.trim_matches('"').to_owned());
+            return self.0.iter().map(plain).collect();
         };
-        (format!("DELA_{}", name.to_uppercase()), text)
+
+        let prefix = format!("{table}.");
+        let pair =
+            |(key, value): &(&str, &str)| format!("{}={value}", key.trim_start_matches(&prefix));
+        let inner = format!("{{{}}}", self.0.iter().map(pair).collect::<Vec<_>>().join(","));
+        // A variable cannot have dotted keys.
+        let mut path = table.split('.');
+        let name = path.next().unwrap();
+        vec![variable(name, path.rfold(inner, |text, key| format!("{{{key}={text}}}")))]
     }
 
     /// Returns the keys whose values are no more often in `printed` than in `defaults`.
@@ -83,16 +84,16 @@ impl<'a> Settings<'a> {
 fn every_released_setting_takes_effect() {
     let home = tempfile::tempdir().unwrap();
     let empty_file = "";
-    let defaults = print_settings(home.path(), empty_file, None);
+    let defaults = print_settings(home.path(), empty_file, Vec::new());
     create_files_that_settings_name(home.path(), &defaults);
     let mut broken = Vec::new();
 
     for line in &released_lines("settings.toml") {
         let settings = Settings::parse(line);
-        let from_file = print_settings(home.path(), &settings.as_file(), None);
-        let from_variable = print_settings(home.path(), empty_file, Some(settings.as_variable()));
+        let from_file = print_settings(home.path(), &settings.as_file(), Vec::new());
+        let from_variables = print_settings(home.path(), empty_file, settings.as_variables());
 
-        for (origin, printed) in [("a file", from_file), ("the environment", from_variable)] {
+        for (origin, printed) in [("a file", from_file), ("the environment", from_variables)] {
             for key in settings.keys_without_effect(&printed, &defaults) {
                 broken.push(format!("{key} has no effect in {origin}"));
             }
