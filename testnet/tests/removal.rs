@@ -12,11 +12,11 @@ use std::time::Duration;
 use dela_protocol::api::{FileRemoval, NodeState, StandingView};
 use dela_protocol::edition::Editions;
 use dela_protocol::id::EntityId;
-use dela_protocol::limits::EDITIONS_PER_FILE_MAX;
+use dela_protocol::limits::{EDITIONS_PER_FILE_MAX, WITHDRAWAL_KEPT};
 use dela_testnet::model::system::machine::clock_wrapper;
 use serde_json::{Value, json};
 
-use crate::nodes::{Node, start_chartered_federation};
+use crate::nodes::{Node, start_chartered_federation, start_single_node};
 use crate::outcome::{assert_contains, assert_lacks, run};
 
 const IRI: &str = "https://specifications.example/grants/1.0";
@@ -610,6 +610,20 @@ fn restart_with_clock_ahead(node: &Node, ahead: Duration) {
     node.stop();
     node.member().wrapper = clock_wrapper(ahead).unwrap();
     node.start_until(NodeState::Ready);
+}
+
+#[test]
+fn the_search_index_catches_up_after_a_withdrawal_has_expired() {
+    let node = start_single_node();
+    let dataset = node.publish("Lekplatser");
+    node.dela(&["withdraw", &dataset, "--reason", "Inaktuell."]);
+    let path = format!("/api/v1/datasets/{dataset}");
+    assert_eq!(node.error_status_of(&path), Some(410));
+
+    restart_with_clock_ahead(&node, WITHDRAWAL_KEPT * 2);
+
+    node.wait_until("the expiry", || node.error_status_of(&path) == Some(404));
+    node.wait_for_status("the search index", |status| status.search_behind == 0);
 }
 
 fn has_catalogue_in_state(node: &Node, agency: &str, state: &str) -> bool {

@@ -90,6 +90,11 @@ impl Driver {
         self.is_status_stale = false;
         let started_at = Instant::now();
         let last_change = self.reader.last_change()?;
+        // A commit that only drops records, such as expired withdrawals, has no `Event::Changed`.
+        if last_change != self.status_sender.borrow().last_change {
+            self.search.notify();
+        }
+
         let recovery = self.replica.recovery();
         self.answer_wait.report(self.replica.missing_answers());
 
