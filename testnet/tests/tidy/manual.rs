@@ -336,7 +336,7 @@ fn parse_limits_and_find_missing_reasons(findings: &mut Findings) -> Vec<Limit> 
                 value: value.trim().trim_end_matches(';').to_owned(),
                 reason: core::mem::take(&mut reason),
             });
-        } else {
+        } else if !line.starts_with("#[") {
             reason.clear();
         }
     }
