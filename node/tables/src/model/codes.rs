@@ -139,9 +139,14 @@ impl Codes {
 
     /// Replaces each code with its entry in a table, which is below `bound`.
     pub(crate) fn translate(&mut self, table: &[u32], bound: u32) {
+        self.replace_each(bound, |code| table.get(code as usize).copied().unwrap_or(u32::MAX));
+    }
+
+    /// Replaces each code with the result of a function, which is below `bound`.
+    pub(crate) fn replace_each(&mut self, bound: u32, new_code: impl Fn(u32) -> u32) {
         self.admit(bound.saturating_sub(1));
         with!(self, list => for code in list {
-            *code = narrow(table.get(wide(*code) as usize).copied().unwrap_or(u32::MAX));
+            *code = narrow(new_code(wide(*code)));
         });
     }
 }

@@ -9,7 +9,7 @@ mod values;
 
 use core::ops::Range;
 use std::borrow::Cow;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 pub(crate) use values::{AT_ONCE, Values, prefetch};
 
@@ -251,19 +251,27 @@ impl Column {
     /// Returns the code and text of each value in use, and how many rows have it. The empty tail
     /// counts as one row.
     fn used(&self) -> impl Iterator<Item = (u32, &str, usize)> {
-        let mut rows_by_code = vec![0_u32; self.values.ends.len()];
+        // One byte for each value saves memory where millions of values occur once each. The
+        // multiples of 256 are counted apart, for the values that reach them.
+        let mut remainders = vec![0_u8; self.values.ends.len()];
+        let mut multiples = BTreeMap::<u32, usize>::new();
         let mut count_row = |code: u32| {
-            if let Some(rows) = rows_by_code.get_mut(code as usize) {
-                *rows += 1;
+            let Some(remainder) = remainders.get_mut(code as usize) else { return };
+            *remainder = remainder.wrapping_add(1);
+            if *remainder == 0 {
+                *multiples.entry(code).or_default() += 256;
             }
         };
         self.codes.each(&mut count_row);
         count_row(self.rest);
 
-        let counted_values = (0..).zip(self.values.iter()).zip(rows_by_code);
-        counted_values
-            .filter(|(_, rows)| *rows > 0)
-            .map(|((code, text), rows)| (code, text, rows as usize))
+        let mut multiples = multiples.into_iter().peekable();
+        let values = (0..).zip(self.values.iter()).zip(remainders);
+        values.filter_map(move |((code, text), remainder)| {
+            let multiple = multiples.next_if(|(counted, _)| *counted == code);
+            let rows = multiple.map_or(0, |(_, rows)| rows) + usize::from(remainder);
+            (rows > 0).then_some((code, text, rows))
+        })
     }
 
     /// Counts the cells of each kind, reading numbers without this unit.
@@ -336,4 +344,24 @@ pub(crate) fn first_where(end: u32, holds: impl Fn(u32) -> bool) -> u32 {
         }
     }
     low
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_rows_of_each_value_are_counted_beyond_one_byte() {
+        let mut values = Values::default();
+        for text in ["", "once", "unused", "often", "most"] {
+            values.add(text);
+        }
+        let codes = [vec![1], vec![3; 256], vec![4; 1_000]].concat();
+        let has_empty_tail = false;
+        let column = Column::unsorted(Heading::default(), values, codes, has_empty_tail);
+
+        let counted: Vec<_> = column.used().collect();
+
+        assert_eq!(counted, [(1, "once", 1), (3, "often", 256), (4, "most", 1_000)]);
+    }
 }

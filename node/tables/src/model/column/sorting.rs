@@ -22,6 +22,22 @@ struct Unranked {
     missing: Vec<u32>,
 }
 
+/// The new code of each value of a dictionary that has been rearranged.
+struct NewCodes {
+    /// The new codes of the first values.
+    listed: Vec<u32>,
+    /// How much lower the codes of all later values become.
+    shift: u32,
+}
+
+impl NewCodes {
+    #[inline]
+    fn of(&self, old_code: u32) -> u32 {
+        let listed = self.listed.get(old_code as usize).copied();
+        listed.unwrap_or(old_code.saturating_sub(self.shift))
+    }
+}
+
 impl Column {
     /// Sets the type, sorts the dictionary by it and drops unused values.
     pub(crate) fn set_type(&mut self, typing: Typing) {
@@ -59,8 +75,10 @@ impl Column {
             Some((is_ranked, unranked)) => self.move_unranked_last(&is_ranked, unranked),
             None => self.sort_values(),
         };
-        self.codes.translate(&new_codes, self.values.len());
-        self.rest = new_codes.get(self.rest as usize).copied().unwrap_or(NONE);
+        self.codes.replace_each(self.values.len(), |code| new_codes.of(code));
+        if self.rest != NONE {
+            self.rest = new_codes.of(self.rest);
+        }
     }
 
     /// Flags the ranked values in use, unless they need sorting. Row numbers and timestamps often
@@ -95,27 +113,35 @@ impl Column {
     }
 
     /// Keeps the ranked values in their order, before the others. Returns each value's new code.
-    fn move_unranked_last(&mut self, is_ranked: &[bool], unranked: Unranked) -> Vec<u32> {
-        let mut next_codes = 0..;
-        let mut new_codes: Vec<u32> = is_ranked
-            .iter()
-            .map(|is_ranked| if *is_ranked { next_codes.next().unwrap_or(NONE) } else { NONE })
-            .collect();
-        self.ranked = next_codes.start;
+    fn move_unranked_last(&mut self, is_ranked: &[bool], unranked: Unranked) -> NewCodes {
+        // Usually only the empty value and the header are not ranked, and they come first.
+        let listed_count =
+            is_ranked.iter().rposition(|is_ranked| !is_ranked).map_or(0, |last| last + 1);
+        let mut listed = Vec::with_capacity(listed_count);
+        let mut shift = 0;
+        for (old_code, is_ranked) in (0..).zip(is_ranked.iter().take(listed_count)) {
+            if *is_ranked {
+                listed.push(old_code - shift);
+            } else {
+                listed.push(NONE);
+                shift += 1;
+            }
+        }
+        self.ranked = self.values.len() - shift;
 
         let unranked_codes = self.order_unranked(unranked);
-        set_new_codes(&mut new_codes, &unranked_codes, self.ranked);
+        set_new_codes(&mut listed, &unranked_codes, self.ranked);
 
         let unranked_values = self.values.select(&unranked_codes, 0);
         self.values.retain(is_ranked);
         for text in unranked_values.iter() {
             self.values.add(text);
         }
-        new_codes
+        NewCodes { listed, shift }
     }
 
     /// Sorts the values in use. Returns each value's new code.
-    fn sort_values(&mut self) -> Vec<u32> {
+    fn sort_values(&mut self) -> NewCodes {
         let (mut order, unranked) = self.sorted_ranked_codes();
         self.ranked = u32::try_from(order.len()).unwrap_or(u32::MAX);
         order.extend(self.order_unranked(unranked));
@@ -123,7 +149,7 @@ impl Column {
         let mut new_codes = vec![NONE; self.values.ends.len()];
         set_new_codes(&mut new_codes, &order, 0);
         self.values.reorder(&order, &new_codes);
-        new_codes
+        NewCodes { listed: new_codes, shift: 0 }
     }
 
     /// Returns the codes of the ranked values in use, in order, and those of the other values.

@@ -7,16 +7,20 @@
 //! Invariant: the draft is then the same as if each cell had been looked up when it was added.
 
 use core::ops::Range;
+use std::collections::BTreeSet;
 
 use super::index::Index;
 use super::{Draft, Grid};
-use crate::model::column::Values;
+use crate::model::column::{Values, first_where};
 
 /// With this many bits for each value, one unique value in eight is suspected by chance.
 const BITS_PER_VALUE: usize = 8;
 
 /// How many values are handled at a time, so that the processor waits for their memory together.
 const BATCH: u32 = 1_024;
+
+/// How many values may come before an ascending column, such as its titles and its header.
+const LEADING_VALUES_MAX: u32 = 64;
 
 impl Grid {
     /// Gives equal cells equal codes again. Call it after the last row, if [`Self::reserve`] was used.
@@ -64,6 +68,10 @@ struct Duplicate {
 
 /// Returns the duplicates in ascending order.
 fn find_duplicates(values: &Values) -> Vec<Duplicate> {
+    if are_distinct_and_ascending(values) {
+        return Vec::new();
+    }
+
     let mut index = Index::default();
     let mut filter = RepeatFilter::new(values.ends.len());
     let mut hashes = Vec::new();
@@ -89,6 +97,26 @@ fn find_duplicates(values: &Values) -> Vec<Duplicate> {
         }
     }
     duplicates
+}
+
+/// Recognises timestamps and row numbers in order, which need no filter to show that they differ.
+fn are_distinct_and_ascending(values: &Values) -> bool {
+    // A longer number is a greater one.
+    let sort_key = |number: u32| (values.bytes(number).len(), values.bytes(number));
+    let count = values.len();
+    let leading = LEADING_VALUES_MAX.min(count);
+    let rest_ascends = (leading + 1..count).all(|number| sort_key(number - 1) < sort_key(number));
+    if !rest_ascends {
+        return false;
+    }
+
+    let occurs_in_rest = |key| {
+        let found =
+            leading + first_where(count - leading, |offset| sort_key(leading + offset) >= key);
+        found < count && sort_key(found) == key
+    };
+    let mut seen = BTreeSet::new();
+    (0..leading).map(sort_key).all(|key| seen.insert(key) && !occurs_in_rest(key))
 }
 
 fn batches(values: &Values) -> impl Iterator<Item = Range<u32>> {
@@ -141,5 +169,40 @@ impl RepeatFilter {
         let mut is_suspect = flags.iter();
         hashes.retain(|_| is_suspect.next() == Some(&true));
         numbers.zip(flags).filter(|(_, is_suspect)| *is_suspect).map(|(number, _)| number).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Returns the number of each duplicate and of its original, in a column with these cells above
+    /// the numbers from 0 to 999.
+    fn duplicates_with_cells_above_row_numbers(cells: &[&str]) -> Vec<(u32, u32)> {
+        let mut values = Values::default();
+        for cell in cells {
+            values.add(cell);
+        }
+        for number in 0..1_000 {
+            values.add(&number.to_string());
+        }
+        find_duplicates(&values).iter().map(|found| (found.number, found.original)).collect()
+    }
+
+    #[test]
+    fn row_numbers_below_a_header_have_no_duplicates() {
+        assert_eq!(duplicates_with_cells_above_row_numbers(&["", "Rad"]), []);
+    }
+
+    #[test]
+    fn a_cell_above_ascending_values_is_found_among_them() {
+        assert_eq!(duplicates_with_cells_above_row_numbers(&["5"]), [(6, 0)]);
+        assert_eq!(duplicates_with_cells_above_row_numbers(&["500"]), [(501, 0)]);
+        assert_eq!(duplicates_with_cells_above_row_numbers(&["999"]), [(1_000, 0)]);
+    }
+
+    #[test]
+    fn equal_cells_above_ascending_values_are_found() {
+        assert_eq!(duplicates_with_cells_above_row_numbers(&["Rad", "Rad"]), [(1, 0)]);
     }
 }
