@@ -56,6 +56,10 @@ pub(in crate::bench) fn measure(settings: &Settings) -> anyhow::Result<Vec<Row>>
     let reopened = table.query_when_built(&cited)?;
     let first_citation = started.elapsed().as_secs_f64();
     ensure!(sum_in(&reopened)? == sum_in(&last_year)?, "the citation gives another sum");
+    ensure!(
+        reopened["citation_url"] == last_year["citation_url"],
+        "the citation opens another table"
+    );
 
     let mut sum_times = Vec::new();
     let mut citation_ratios = Vec::new();
@@ -119,11 +123,12 @@ impl LongTable {
         Ok(())
     }
 
-    /// Repeats a query until the node has built its table.
+    /// Repeats a query until the node has built its table. The parameters are percent-encoded already.
     fn query_when_built(&self, parameters: &str) -> anyhow::Result<Value> {
+        let path = format!("{}?{parameters}", rows_path(&self.dataset));
         let started = Instant::now();
         loop {
-            if let Some(mut body) = self.client.get(&rows_path(&self.dataset), parameters)? {
+            if let Some(mut body) = self.client.get(&path, "")? {
                 let mut bytes = Vec::new();
                 body.read_to_end(&mut bytes)?;
                 return Ok(serde_json::from_slice(&bytes)?);
@@ -161,9 +166,7 @@ impl LongTable {
 fn cited_sum_parameters(response: &Value) -> anyhow::Result<String> {
     let url = response["citation_url"].as_str().context("the sum has no citation")?;
     let (_, parameters) = url.split_once('?').context("the citation has no parameters")?;
-    let others: Vec<&str> =
-        parameters.split('&').filter(|pair| !pair.starts_with("belopp__sum")).collect();
-    Ok(format!("{}&belopp__sum=", others.join("&")))
+    Ok(parameters.to_owned())
 }
 
 fn sum_in(response: &Value) -> anyhow::Result<String> {
