@@ -298,6 +298,13 @@ pub(super) fn table_files_warning(
     // A month that was uploaded without joining the table concerns a reader who named it too.
     let is_named = wanted.name.is_some() || wanted.edition.is_some();
     let is_decided = |file: &&str| groups.grouping().is_decided(file);
+    // Comparing files is slow, and a citation leaves out every month that came after it.
+    let mut other_files =
+        groups.files().iter().map(|file| file.name.as_str()).filter(|file| !table.has(file));
+    if is_named && other_files.all(|file| is_decided(&file)) {
+        return None;
+    }
+
     let mut similar_files = groups.like(&table.files);
     similar_files.retain(|file| !(is_named && is_decided(file)));
     let left_out = list_names(&similar_files)?;

@@ -64,11 +64,12 @@ impl MultiFileTable {
 impl<'a> FileGroups<'a> {
     /// Returns the state of the table `name` that has the editions of a citation.
     pub(crate) fn cited_state(&self, name: &str, citation: &Citation) -> Option<CitedState> {
-        let parts = self.parts_at(self.table(name).as_ref(), citation.at);
+        let present = self.table(name);
+        let parts = self.parts_at(present.as_ref(), citation.at);
         let is_confirmed = sum_of(&parts) == citation.editions;
         let parts =
             if is_confirmed { parts } else { self.find_cited_parts(name, parts, citation)? };
-        Some(CitedState { table: self.state_with(name, &parts)?, is_confirmed })
+        Some(CitedState { table: self.state_beside(present, name, &parts)?, is_confirmed })
     }
 
     /// Returns the state of a table that had this hash, as in the links of release 0.5.0.
@@ -203,6 +204,16 @@ impl<'a> FileGroups<'a> {
 
     /// Returns the table `name` with these parts. That is its present state, if it has the same.
     fn state_with(&self, name: &str, parts: &[Part<'a>]) -> Option<MultiFileTable> {
+        self.state_beside(self.table(name), name, parts)
+    }
+
+    /// Like [`Self::state_with`], for a caller that has the table's present state.
+    fn state_beside(
+        &self,
+        present: Option<MultiFileTable>,
+        name: &str,
+        parts: &[Part<'a>],
+    ) -> Option<MultiFileTable> {
         let editions: HashMap<_, _> =
             parts.iter().map(|(file, edition)| (&file.name, *edition)).collect();
         let files = self.files.iter().filter_map(|file| {
@@ -211,7 +222,6 @@ impl<'a> FileGroups<'a> {
         });
         let files: Vec<_> = files.collect();
 
-        let present = self.table(name);
         let renamed = present.as_ref().map_or_default(|table| table.renamed.clone());
         let mut state = self.table_with(name.to_owned(), &Vec::from_iter(&files), renamed)?;
         if let Some(present) = present {
