@@ -4,13 +4,15 @@
 //! values, then the missing ones, so rows are sorted and compared by small integers. Only nearly
 //! unique texts may be [unsorted](sorting). Each value is stored exactly as written.
 
+mod row_counts;
 mod sorting;
 mod values;
 
 use core::ops::Range;
 use std::borrow::Cow;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
+use row_counts::RowCounts;
 pub(crate) use values::{AT_ONCE, Values, prefetch};
 
 use crate::model::codes::Codes;
@@ -251,27 +253,12 @@ impl Column {
     /// Returns the code and text of each value in use, and how many rows have it. The empty tail
     /// counts as one row.
     fn used(&self) -> impl Iterator<Item = (u32, &str, usize)> {
-        // One byte for each value saves memory where millions of values occur once each. The
-        // multiples of 256 are counted apart, for the values that reach them.
-        let mut remainders = vec![0_u8; self.values.ends.len()];
-        let mut multiples = BTreeMap::<u32, usize>::new();
-        let mut count_row = |code: u32| {
-            let Some(remainder) = remainders.get_mut(code as usize) else { return };
-            *remainder = remainder.wrapping_add(1);
-            if *remainder == 0 {
-                *multiples.entry(code).or_default() += 256;
-            }
-        };
-        self.codes.each(&mut count_row);
-        count_row(self.rest);
+        let mut counts = RowCounts::new(self.values.ends.len());
+        self.codes.each(|code| counts.add(code));
+        counts.add(self.rest);
 
-        let mut multiples = multiples.into_iter().peekable();
-        let values = (0..).zip(self.values.iter()).zip(remainders);
-        values.filter_map(move |((code, text), remainder)| {
-            let multiple = multiples.next_if(|(counted, _)| *counted == code);
-            let rows = multiple.map_or(0, |(_, rows)| rows) + usize::from(remainder);
-            (rows > 0).then_some((code, text, rows))
-        })
+        let values = (0..).zip(self.values.iter()).zip(counts.in_code_order());
+        values.filter(|(_, rows)| *rows > 0).map(|((code, text), rows)| (code, text, rows))
     }
 
     /// Counts the cells of each kind, reading numbers without this unit.

@@ -11,6 +11,7 @@ use foldhash::quality::RandomState;
 use super::TableFile;
 use super::bits::Bits;
 use super::scan::BLOCK;
+use crate::model::column::Column;
 use crate::model::table::Table;
 use crate::text::kind::Kind;
 
@@ -41,7 +42,12 @@ pub(super) fn find(table: &Table) -> Option<Vec<u8>> {
         return None;
     }
 
-    let mut suspects = rows_with_shared_hashes(table);
+    let is_nearly_unique =
+        |column: &&Column| column.values.len() as usize > table.rows - table.rows / 16;
+    let mut suspects = match table.columns.iter().find(is_nearly_unique) {
+        Some(column) => rows_with_repeated_value(table, column),
+        None => rows_with_shared_hashes(table),
+    };
     suspects.sort_unstable();
     let runs = suspects.chunk_by(|(hash, _), (next_hash, _)| hash == next_hash);
     let mut equal_sets: Vec<_> = runs.filter(|run| run.len() > 1).collect();
@@ -59,6 +65,27 @@ fn has_transactions(table: &Table) -> bool {
     let coded_cells: usize = table.columns.iter().map(|column| column.codes.len()).sum();
     let is_sparse = table.rows * table.columns.len() > 16 * coded_cells;
     table.columns.len() >= 4 && has(Kind::Date) && has(Kind::Number) && !is_sparse
+}
+
+/// Returns the few rows that share their value in a nearly unique column, each after its hash.
+fn rows_with_repeated_value(table: &Table, column: &Column) -> Vec<(u64, u32)> {
+    let mut seen = Bits::none(column.values.ends.len());
+    let mut seen_twice = seen.clone();
+    for code in (0..table.rows).map(|row| column.code(row)) {
+        if seen.contains(code) {
+            seen_twice.insert(code);
+        }
+        seen.insert(code);
+    }
+
+    let state = RandomState::default();
+    let hash_of = |row: usize| {
+        let add_code = |hash: u64, column: &Column| state.hash_one((hash, column.code(row)));
+        table.columns.iter().fold(0, add_code)
+    };
+    let rows = (0..table.rows).zip(0..);
+    let repeating = rows.filter(|(row, _)| seen_twice.contains(column.code(*row)));
+    repeating.map(|(row, number)| (hash_of(row), number)).collect()
 }
 
 /// Returns the rows that may equal another, each after its hash.
@@ -134,5 +161,29 @@ impl TableFile {
             }
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::read::{Hint, read};
+
+    fn invoice(number: u32, amount: u32) -> String {
+        format!("F-{number};Provby Bygg AB;2025-03-01;{amount},50\n")
+    }
+
+    #[test]
+    fn equal_rows_are_found_among_nearly_unique_invoice_numbers() {
+        let distinct: String = (0..100).map(|number| invoice(number, 200)).collect();
+        let copy_of_row_7 = invoice(7, 200);
+        let other_amount_for_row_9 = invoice(9, 300);
+        let text =
+            format!("Faktura;Namn;Datum;Belopp\n{distinct}{copy_of_row_7}{other_amount_for_row_9}");
+        let tables = read(text.as_bytes(), Hint::default()).unwrap();
+
+        let list = find(&tables[0]).unwrap();
+
+        assert_eq!(list, [7 | FIRST, 100].map(u32::to_le_bytes).concat());
     }
 }

@@ -8,6 +8,7 @@
 //! last.
 
 use core::cmp::{Ordering, Reverse};
+use core::ops::Range;
 
 use super::{Cell, Column, NONE};
 use crate::limits::{UNSORTED_VALUE_BYTES_MAX, UNSORTED_VALUES};
@@ -83,12 +84,15 @@ impl Column {
 
     /// Flags the ranked values in use, unless they need sorting. Row numbers and timestamps often
     /// come in order, and sorting them would take more memory than their text.
+    ///
+    /// The flags end with the last value that is not ranked. That is usually the header, which comes first.
     fn ranked_values_in_order(&self) -> Option<(Vec<bool>, Unranked)> {
         if !self.kind.has_ranks() && !self.is_unsorted {
             return None;
         }
 
-        let mut is_ranked = vec![false; self.values.ends.len()];
+        let mut is_ranked = Vec::new();
+        let mut ranked_end = 0;
         let mut unranked = Unranked::default();
         let mut previous_rank = f64::NEG_INFINITY;
         let mut previous_text = "";
@@ -103,23 +107,22 @@ impl Column {
                     if !is_in_order {
                         return None;
                     }
-                    *is_ranked.get_mut(code as usize)? = true;
+                    flag_gap(&mut is_ranked, ranked_end..code as usize);
+                    ranked_end = code as usize + 1;
                     previous_rank = rank;
                     previous_text = text;
                 }
             }
         }
+        flag_gap(&mut is_ranked, ranked_end..self.values.ends.len());
         Some((is_ranked, unranked))
     }
 
     /// Keeps the ranked values in their order, before the others. Returns each value's new code.
     fn move_unranked_last(&mut self, is_ranked: &[bool], unranked: Unranked) -> NewCodes {
-        // Usually only the empty value and the header are not ranked, and they come first.
-        let listed_count =
-            is_ranked.iter().rposition(|is_ranked| !is_ranked).map_or(0, |last| last + 1);
-        let mut listed = Vec::with_capacity(listed_count);
+        let mut listed = Vec::with_capacity(is_ranked.len());
         let mut shift = 0;
-        for (old_code, is_ranked) in (0..).zip(is_ranked.iter().take(listed_count)) {
+        for (old_code, is_ranked) in (0..).zip(is_ranked) {
             if *is_ranked {
                 listed.push(old_code - shift);
             } else {
@@ -228,6 +231,15 @@ impl Column {
             (_, Cell::Ranked(_)) | (Cell::Missing, _) => Ordering::Greater,
         };
         order.then_with(|| one.cmp(other))
+    }
+}
+
+/// Flags the values between two ranked ones as not ranked. Those before it that have no flag yet are ranked.
+#[inline]
+fn flag_gap(is_ranked: &mut Vec<bool>, gap: Range<usize>) {
+    if !gap.is_empty() {
+        is_ranked.resize(gap.start, true);
+        is_ranked.resize(gap.end, false);
     }
 }
 

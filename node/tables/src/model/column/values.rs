@@ -75,7 +75,7 @@ impl Values {
         }
     }
 
-    /// Keeps the texts that are flagged, in their order and without a copy.
+    /// Keeps the texts that are flagged, and all after the last flag, in their order and without a copy.
     pub(crate) fn retain(&mut self, is_kept: &[bool]) {
         let mut kept_byte_ranges = Vec::new();
         let mut run_start = 0;
@@ -86,6 +86,9 @@ impl Values {
             }
             run_start = end;
         }
+        if run_start < self.len() {
+            kept_byte_ranges.push(self.range(run_start).start..self.text.len());
+        }
         self.text = keep_ranges(core::mem::take(&mut self.text), &kept_byte_ranges);
 
         let mut old_start = 0;
@@ -93,7 +96,7 @@ impl Values {
         let mut is_kept = is_kept.iter();
         self.ends.retain_mut(|end| {
             let length = *end - core::mem::replace(&mut old_start, *end);
-            let is_kept = is_kept.next() == Some(&true);
+            let is_kept = is_kept.next().is_none_or(|is_kept| *is_kept);
             new_end += if is_kept { length } else { 0 };
             *end = new_end;
             is_kept

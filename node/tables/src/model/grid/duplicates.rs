@@ -83,12 +83,14 @@ fn find_duplicates(values: &Values) -> Vec<Duplicate> {
     }
 
     let mut duplicates = Vec::new();
+    let mut guesses = Vec::new();
     for numbers in batches(values) {
         hashes.clear();
         hashes.extend(numbers.clone().map(|number| index.hash(values.text(number))));
         let suspects = filter.suspects(numbers, &mut hashes);
 
-        index.prefetch(&hashes);
+        // This loads the texts that the suspects are compared with.
+        index.guess(&hashes, values, &mut guesses);
         for (number, hash) in suspects.into_iter().zip(&hashes) {
             match index.find(*hash, values.text(number), values) {
                 Ok(original) => duplicates.push(Duplicate { number, original }),

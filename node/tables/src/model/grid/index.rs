@@ -122,7 +122,7 @@ impl Index {
     }
 
     /// Loads the slots for these hashes into the cache. No load waits for another.
-    pub(super) fn prefetch(&self, hashes: &[u32]) {
+    fn prefetch(&self, hashes: &[u32]) {
         if !self.is_small() {
             let slot = |hash: u32, step: usize| {
                 self.slots.get(self.home(hash) + step).map_or(0, |slot| slot.hash)
