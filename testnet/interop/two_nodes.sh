@@ -77,7 +77,7 @@ is_sum_of() {
   python3 - "$@" <<'PYTHON'
 import csv, sys
 from decimal import Decimal
-rows = (row for path in sys.argv[3:] for row in csv.DictReader(open(path, encoding="utf-8-sig")))
+rows = (row for path in sys.argv[3:] for row in csv.DictReader(open(path, encoding="utf-8-sig", errors="replace")))
 expected = sum(Decimal(row[sys.argv[2]] or 0) for row in rows)
 sys.exit(None if Decimal(sys.argv[1]) == expected else f"the files add up to {expected}")
 PYTHON
@@ -87,6 +87,8 @@ PYTHON
 # citation gives the sum without the last file.
 sum_series() {
   local files=("$1"/*.csv) sum
+  # A busy node first answers with the files that it has read so far, and a warning.
+  eventually holder rows 'Monthly series' --sum "$2" --complete
   sum=$(holder rows 'Monthly series' --sum "$2" --csv | last_line)
   is_sum_of "$sum" "$2" "${files[@]}" || fail "the holder's sum of the series is $sum"
   say "with the publisher stopped, the holder sums ${#files[@]} files to $sum"
