@@ -9,9 +9,9 @@
 
 #![expect(unexpected_cfgs, reason = "`cargo fuzz` sets `fuzzing`")]
 
-use core::ffi::c_long;
-use core::time::Duration;
-use std::{env, thread};
+use std::env;
+use std::os::unix::process::CommandExt as _;
+use std::process::Command;
 
 // The fuzzers have an allocator of their own, which limits their memory.
 #[cfg(not(fuzzing))]
@@ -22,27 +22,23 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 const PURGE_DELAY: &str = "MIMALLOC_PURGE_DELAY";
 
 /// The default of a second lets concurrent table queries hold more than twice the memory in use.
-/// No delay at all doubles the CPU time of a grouped sum.
-const PURGE_DELAY_MILLISECONDS: c_long = 10;
-
-/// How often freed memory is released, whatever else the node does.
-const COLLECT_INTERVAL: Duration = Duration::from_secs(1);
+const PURGE_DELAY_MILLISECONDS: &str = "10";
 
 /// Makes the allocator release freed memory sooner, unless the operator has set its delay. Call it
-/// once, first in `main`.
+/// first in `main`.
+///
+/// mimalloc reads its options before `main`, and has no safe function to change them. The program
+/// is therefore executed again, in the same process and with the same arguments.
 pub fn tune_allocator() {
     if env::var_os(PURGE_DELAY).is_some() {
         return;
     }
-    mimalloc::option_set(mimalloc::sys::mi_option_purge_delay, PURGE_DELAY_MILLISECONDS);
+    let mut arguments = env::args_os();
+    let (Ok(program), Some(name)) = (env::current_exe(), arguments.next()) else { return };
 
-    // mimalloc checks the delay only when it frees more, so an idle node would keep the memory of
-    // its last work.
-    thread::spawn(|| {
-        loop {
-            thread::sleep(COLLECT_INTERVAL);
-            let is_forced = true;
-            mimalloc::collect(is_forced);
-        }
-    });
+    // mimalloc reads its options before `main`, so the program is executed again with the variable set.
+    let mut command = Command::new(program);
+    command.arg0(name).args(arguments).env(PURGE_DELAY, PURGE_DELAY_MILLISECONDS);
+    // This returns only if it fails, and the node then runs with the default.
+    drop(command.exec());
 }
