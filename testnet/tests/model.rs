@@ -227,6 +227,11 @@ fn a_missing_tool_is_an_error_that_names_the_operations_to_leave_out() {
 }
 
 #[test]
+fn a_lone_node_goes_on_after_a_month_of_downtime() {
+    assert_replay_keeps_the_invariants(&["lone-node-closes-month.txt"]);
+}
+
+#[test]
 fn fixed_seeds_keep_the_invariants() {
     let four_seeds =
         ["model", "--from", "0", "--seeds", "4", "--operations", "20", "--without", UNSUITED];

@@ -50,6 +50,11 @@ impl System {
     fn wait_for_summaries(&self, model: &Model) -> anyhow::Result<()> {
         let mut members: Vec<usize> = (0..model.nodes.len()).collect();
         members.retain(|node| model.nodes[*node].standing == Standing::Member);
+        // A node signs only once another member has confirmed the new month, or hours after the jump.
+        if members.len() < 2 {
+            return Ok(());
+        }
+
         for node in &members {
             for signer in &members {
                 self.wait(|| {
