@@ -122,17 +122,26 @@ impl System {
     }
 
     fn note_listings(&mut self, node: usize, iri_changes: usize) -> anyhow::Result<()> {
-        for dataset in 0..LISTED_FILES.len() {
-            let path = format!("/api/v1/datasets?iri={}", listed_iri(dataset, iri_changes));
-            let id = self.wait(|| {
-                let page = self.apis[node].read(&path)?;
-                let mut listings = items(&page["datasets"]).iter();
-                let own_listing = listings.find(|listing| listing["agency"] == self.agencies[node]);
-                Ok(text(&own_listing.context("the harvest has not published a dataset")?["id"])
-                    .to_owned())
-            })?;
-            self.listings.insert((node, dataset), id);
-        }
+        (0..LISTED_FILES.len())
+            .try_for_each(|dataset| self.note_listing(node, dataset, iri_changes))
+    }
+
+    /// Waits until a node has published a dataset of the catalogue, and remembers its id.
+    fn note_listing(
+        &mut self,
+        node: usize,
+        dataset: usize,
+        iri_changes: usize,
+    ) -> anyhow::Result<()> {
+        let path = format!("/api/v1/datasets?iri={}", listed_iri(dataset, iri_changes));
+        let id = self.wait(|| {
+            let page = self.apis[node].read(&path)?;
+            let mut listings = items(&page["datasets"]).iter();
+            let own_listing = listings.find(|listing| listing["agency"] == self.agencies[node]);
+            Ok(text(&own_listing.context("the harvest has not published a dataset")?["id"])
+                .to_owned())
+        })?;
+        self.listings.insert((node, dataset), id);
         Ok(())
     }
 
@@ -193,7 +202,13 @@ impl System {
         }
         for lister in step.before.active_listers() {
             self.harvest_portal(lister)?;
-            self.note_listings(lister, step.before.listing.iri_changes)?;
+            let listing = &step.before.listing;
+            // The first listing gives way to a confirmed owner's upload of the same file.
+            if step.before.owner_has_upload() && listing.confirmed.contains(&lister) {
+                self.note_listing(lister, 1, listing.iri_changes)?;
+            } else {
+                self.note_listings(lister, listing.iri_changes)?;
+            }
             let link = json!({"link": url});
             self.wait(|| self.apis[lister].change("POST", "/api/v1/links/fetch", &link))?;
 
