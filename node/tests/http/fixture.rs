@@ -283,6 +283,12 @@ impl World {
         self.live.send_modify(|live| live.last_change = last);
     }
 
+    /// Adds an entry to the change log, as the driver does if it changes without a new record.
+    pub(crate) fn log_change(&mut self, agency: &AgencyId, entity: EntityId) {
+        self.store.note(agency, entity, then()).unwrap();
+        self.notify_indexer();
+    }
+
     /// Publishes the entities in a Turtle document as the other agency.
     pub(crate) fn other_publishes(&mut self, turtle: &str) {
         let statements = statements(turtle, &self.other.id());
@@ -748,8 +754,7 @@ async fn drive(world: Arc<Mutex<World>>, mut commands: mpsc::Receiver<Command>) 
                 continue;
             }
             Command::Shown { agency, entity, reply } => {
-                world.store.note(&agency, entity, then()).unwrap();
-                world.notify_indexer();
+                world.log_change(&agency, entity);
                 assert!(reply.send(Ok(())).is_ok(), "the caller waits for the reply");
                 continue;
             }

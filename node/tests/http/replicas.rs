@@ -6,6 +6,7 @@ use axum::http::StatusCode;
 use dela_core::files::cache::FileCache;
 use dela_core::replicas::{ReplicaSettings, Replicas, ReplicasParts};
 use dela_files::Files;
+use dela_node::clock::now;
 use dela_node::command::Command;
 use dela_node::http::router;
 use dela_node::reader::Readers;
@@ -16,11 +17,12 @@ use dela_protocol::file_replicas::wire::{self, Question, Reply};
 use dela_protocol::file_replicas::{Offer, Proof};
 use dela_protocol::id::{EntityId, FileId, NodeId};
 use dela_protocol::pieces::{Leaves, PieceQuestion};
-use dela_protocol::record::Statement;
+use dela_protocol::record::{Position, Statement};
+use dela_protocol::removal::Removal;
 use serde_json::{Value, json};
 use tokio::sync::{mpsc, watch};
 
-use super::fixture::{Node, node_with_catalogues};
+use super::fixture::{Node, agency_from_seed, node_with_catalogues};
 use super::requests::{
     assert_contains, assert_contains_all, assert_lacks, assert_status, create_token, dataset_view,
     expect_json, get_page, health_check, put_csv, remove_file, request_as_operator, send_json,
@@ -54,8 +56,14 @@ fn reply(file: &FileId, chunk: u32) -> Reply {
 /// Starts a node with a replica service. The other agency confirms removals once the returned
 /// flag is set.
 pub(super) fn start() -> (Node, watch::Sender<bool>) {
-    let mut node = node_with_catalogues();
     let confirms = watch::Sender::new(false);
+    let confirming = confirms.subscribe();
+    (start_with_holder(move |_| *confirming.borrow()), confirms)
+}
+
+/// Like [`start`]. `confirms` gets the position in each question about removals, and decides the reply.
+fn start_with_holder(confirms: impl Fn(Position) -> bool + Send + 'static) -> Node {
+    let mut node = node_with_catalogues();
     let (commands, mut sent) = mpsc::channel(8);
     let (requests, mut asked) = mpsc::channel(8);
 
@@ -83,15 +91,14 @@ pub(super) fn start() -> (Node, watch::Sender<bool>) {
 
     // It also answers audits and requests for removal.
     let agency = node.other;
-    let confirming = confirms.subscribe();
     tokio::spawn(async move {
         while let Some(ReplicaRequest { question, reply: answer, .. }) = asked.recv().await {
             let replies = match question {
                 Question::Audit(all) => {
                     all.iter().map(|it| reply(&it.key.file, it.chunk)).collect()
                 }
-                Question::Removal { files, .. } => {
-                    let is_done = *confirming.borrow();
+                Question::Removal { position, files, .. } => {
+                    let is_done = confirms(position);
                     vec![if is_done { Reply::Removed } else { Reply::Unlisted }; files.len()]
                 }
             };
@@ -99,7 +106,7 @@ pub(super) fn start() -> (Node, watch::Sender<bool>) {
         }
     });
 
-    (node, confirms)
+    node
 }
 
 pub(super) fn node_with_replica_service() -> Node {
@@ -279,6 +286,27 @@ async fn a_removal_is_pending_until_both_the_holder_and_the_node_have_erased_the
     finish_own_erasure(&node);
     assert_eq!(read_api(&node, &pending).await["total"], 0);
     assert_eq!(health_check(&node, "removals").await.state, HealthState::Good);
+}
+
+#[tokio::test]
+async fn a_holder_is_not_asked_to_confirm_a_removal_at_a_position_that_still_lists_the_file() {
+    let (asked_sender, mut asked) = mpsc::unbounded_channel();
+    let node = start_with_holder(move |position| asked_sender.send(position).is_ok());
+    other_agency_offers_room(&node);
+    let id = share_own_file(&node, "prover.csv", SAMPLES).await;
+    wait_for_field(&node, &format!("datasets/{id}/replicas"), "/files/0/replicas", 1).await;
+    let with_file = node.index.own_position().unwrap().unwrap();
+
+    // The removal is signed, but the record that lists the file has not been replaced yet.
+    let view = dataset_view(&node, &id).await;
+    let removal = Removal::new(id, "prover.csv", &view.files[0].editions[0], now());
+    let (own_agency, _) = agency_from_seed(1);
+    node.index.reader().removals().change(&own_agency, |set| set.add_own(removal));
+    node.world().log_change(&node.own, id);
+    wait_for_field(&node, "replicas/removals", "/removals/0/confirmed/0/name", OTHER_AGENCY_NAME)
+        .await;
+
+    assert!(asked.recv().await.unwrap() > with_file);
 }
 
 #[tokio::test]

@@ -19,7 +19,8 @@ use dela_protocol::edition::{DataFile, Editions};
 use dela_protocol::federation::Admittance;
 use dela_protocol::file_replicas::{FileKey, ListedFile, Offer, Offers};
 use dela_protocol::id::{AgencyId, Digest, EntityId, FileId, NodeId};
-use dela_protocol::record::RecordKind;
+use dela_protocol::record::{Position, RecordKind};
+use dela_protocol::removal::RemovalSet;
 use dela_protocol::replica::Policy;
 use dela_store::{Reader, StoreError};
 use parking_lot::Mutex;
@@ -395,8 +396,8 @@ impl Follower {
             datasets.push((*dataset, editions));
         }
 
-        let position = shared.index.own_position()?.unwrap_or_default();
         let signed = shared.index.reader().removals().of(&shared.own);
+        let position = position_without_removed(&shared.index, signed.as_deref())?;
         shared.ledger().update(datasets, signed.as_deref(), position, now());
         self.unrecorded.clear();
         Ok(())
@@ -438,6 +439,25 @@ impl Follower {
             offers.iter().map(|(agency, _)| *agency).filter(|agency| *agency != shared.own);
         shared.ledger().set_agencies(offering, |agency| is_out(&shared.index, agency));
     }
+}
+
+/// Returns the earliest position of the agency's catalogue that may be free of its removed editions.
+fn position_without_removed(
+    index: &Index,
+    signed: Option<&RemovalSet>,
+) -> Result<Position, IndexError> {
+    let own_position = || index.own_position().map(Option::unwrap_or_default);
+    let position_before = own_position()?;
+
+    // A removal is signed before its records are replaced. Given the present position, a holder that
+    // has rewritten its store there would confirm the removal, although it still has the rows.
+    if let Some(signed) = signed
+        && !index.reader().covered_records(signed)?.is_empty()
+    {
+        return Ok(position_before.next());
+    }
+    // The records may have been replaced a moment ago.
+    own_position()
 }
 
 /// Gives the planner the files of some datasets. Returns whether all could be determined.
