@@ -22,6 +22,12 @@ fn the_invariants_hold_while_every_fault_and_lie_occurs() {
     assert!(missing.is_empty(), "never occurred: {missing:?}, of {rows:#?}");
 }
 
+/// In this seed a node's pins do not all fit, and the newest edition of one is lost everywhere.
+#[test]
+fn a_pinned_earlier_edition_may_wait_behind_a_newest_one() {
+    run_seeds([517_465_233]);
+}
+
 #[test]
 fn a_seed_replays_exactly_with_or_without_a_trace() {
     let mut traced = Simulation::new(1).traced();

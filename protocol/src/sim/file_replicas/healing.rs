@@ -2,7 +2,7 @@
 //! surviving file is at its target, as far as room allows, and honest nodes do only routine work.
 
 use core::time::Duration;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::checks::Ruling;
 use super::downloads::Purpose;
@@ -50,6 +50,23 @@ impl Activity {
         (self.last_change.map(|(node, key)| format!("node {node} stored or deleted {key:?}")))
             .or(asking.map(|((from, to), count)| format!("node {from} asked {to} {count} times")))
             .or(fetching.map(|((at, key), count)| format!("node {at} tried {key:?} {count} times")))
+    }
+}
+
+impl Node {
+    fn has_pinned(&self, key: FileKey) -> bool {
+        self.rulings(key).any(|ruling| ruling == Ruling::Pinned)
+    }
+
+    /// Returns the newest editions that it has pinned, but does not hold.
+    fn missing_newest_pins(&self) -> BTreeSet<FileKey> {
+        let newest = self.view.served().filter_map(|dataset| {
+            Some(FileKey { file: *dataset.editions.last()?, agency: dataset.agency })
+        });
+        let is_wanted = |key: &FileKey| {
+            key.agency != self.agency && self.must_serve(*key) && self.has_pinned(*key)
+        };
+        newest.filter(|key| is_wanted(key) && !self.copies.contains_key(key)).collect()
     }
 }
 
@@ -145,11 +162,15 @@ impl Simulation {
     fn should_take(&self, node: &Node, key: FileKey, is_short: bool) -> bool {
         let room = node.rules.room_bytes;
         let needed = self.space_of([&key]);
-        if !node.must_serve(key) || self.space_of(node.copies.keys()) + needed > room {
+        let used = self.space_of(node.copies.keys());
+        if !node.must_serve(key) || used + needed > room {
             return false;
         }
-        if node.rulings(key).any(|ruling| ruling == Ruling::Pinned) {
-            return true;
+        if node.has_pinned(key) {
+            // A pinned newest edition keeps its room against earlier ones, even if nobody serves it.
+            let awaited = node.missing_newest_pins();
+            let reserved = if awaited.contains(&key) { 0 } else { self.space_of(&awaited) };
+            return used + reserved + needed <= room;
         }
 
         // Nine tenths are for replicas. Half of that is a pool, of which an agency can take half.
