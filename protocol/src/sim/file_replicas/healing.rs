@@ -168,7 +168,8 @@ impl Simulation {
         }
         if node.has_pinned(key) {
             // A pinned newest edition keeps its room against earlier ones, even if nobody serves it.
-            let awaited = node.missing_newest_pins();
+            let mut awaited = node.missing_newest_pins();
+            awaited.retain(|newest| used + self.space_of([newest]) <= room);
             let reserved = if awaited.contains(&key) { 0 } else { self.space_of(&awaited) };
             return used + reserved + needed <= room;
         }
