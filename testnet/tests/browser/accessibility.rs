@@ -7,41 +7,58 @@ use crate::nodes::Node;
 /// The rules that depend on the colour scheme.
 const COLOUR_RULES: &str = "runOnly: ['color-contrast', 'link-in-text-block']";
 
-/// Returns a page's violations in English, in Swedish, and in Swedish with dark colours. The two
-/// languages have the same colours.
-fn violations_in_every_variant(browser: &Browser, node: &Node, path: &str) -> Vec<String> {
-    let mut violations = Vec::new();
-    for language in ["en", "sv"] {
-        browser.open_in_language(node, path, language);
-        assert_eq!(browser.attribute("html", "lang"), language, "{path}");
-        let found = browser.accessibility_violations().into_iter();
-        violations.extend(found.map(|violation| format!("{path} in {language}: {violation}")));
-    }
+fn violations_in_language(
+    browser: &Browser,
+    node: &Node,
+    path: &str,
+    language: &str,
+) -> Vec<String> {
+    browser.open_in_language(node, path, language);
+    assert_eq!(browser.attribute("html", "lang"), language, "{path}");
+    let found = browser.accessibility_violations().into_iter();
+    found.map(|violation| format!("{path} in {language}: {violation}")).collect()
+}
 
+/// Returns the violations of the open page, which is at `path`, with dark colours.
+fn violations_in_dark_colours(browser: &Browser, path: &str) -> Vec<String> {
     let background = || browser.run("return getComputedStyle(document.body).backgroundColor", &[]);
     let light = background();
     browser.prefer_colours("dark");
     assert!(background() != light, "{path} did not become dark");
     let found = browser.run_axe(COLOUR_RULES).into_iter();
-    violations.extend(found.map(|violation| format!("{path} in dark colours: {violation}")));
     browser.prefer_colours("light");
-    violations
+    found.map(|violation| format!("{path} in dark colours: {violation}")).collect()
 }
 
-#[test]
-fn axe_finds_nothing_wrong_in_either_language_or_colour_scheme() {
+#[track_caller]
+fn assert_no_page_has(find_violations: impl Fn(&Browser, &Node, &str) -> Vec<String>) {
     let site = Site::with_samples();
     let browser = Browser::launch(DESK);
     let mut violations = Vec::new();
 
     for path in site.public_pages() {
-        violations.extend(violations_in_every_variant(&browser, &site.publisher, &path));
+        violations.extend(find_violations(&browser, &site.publisher, &path));
     }
     for path in sign_in_and_prepare_staff_pages(&browser, &site) {
-        violations.extend(violations_in_every_variant(&browser, &site.publisher, &path));
+        violations.extend(find_violations(&browser, &site.publisher, &path));
     }
 
     assert!(violations.is_empty(), "{}", violations.join("\n"));
+}
+
+#[test]
+fn axe_finds_nothing_wrong_in_swedish() {
+    assert_no_page_has(|browser, node, path| violations_in_language(browser, node, path, "sv"));
+}
+
+/// The two languages have the same colours, so one of them is enough for the dark scheme.
+#[test]
+fn axe_finds_nothing_wrong_in_english_or_in_dark_colours() {
+    assert_no_page_has(|browser, node, path| {
+        let mut violations = violations_in_language(browser, node, path, "en");
+        violations.extend(violations_in_dark_colours(browser, path));
+        violations
+    });
 }
 
 fn assert_under_100_kb_and_narrow(browser: &Browser, node: &Node, path: &str) {
