@@ -18,6 +18,7 @@ jobs:
       matrix:
         stage:
           - rustdoc
+          - long-tests
           - benchmarks
           - other-systems
           - simulations

@@ -10,7 +10,8 @@ mod operations;
 
 use operations::World;
 
-const SEQUENCES: u64 = 100_000;
+/// `scripts/pre-release` runs 100,000.
+const SEQUENCES: u64 = 10_000;
 const STEPS: usize = 16;
 
 /// The seeds beyond the usual ones that have once failed.
@@ -64,7 +65,7 @@ fn no_upload_is_lost_nothing_removed_or_masked_returns_and_no_file_is_public_twi
     if seed_count >= SEQUENCES {
         for happening in operations::EXPECTED {
             let count = occurrences.get(happening).copied().unwrap_or(0);
-            assert!(count >= 100, "{happening} happened only {count} times");
+            assert!(count >= seed_count / 1_000, "{happening} happened only {count} times");
         }
     }
 }
