@@ -187,11 +187,23 @@ fn is_derived_from_held_edition(name: &Path) -> bool {
     name.starts_with("held") && name.extension().is_some()
 }
 
+/// Returns a file's present name. A start moves the fixture's held edition to another folder, unless
+/// its label is damaged too.
+fn present_name(node: &Node, name: &Path) -> PathBuf {
+    if !name.starts_with("held") || node.data.join(name).exists() {
+        return name.to_owned();
+    }
+    let held = files_below(&node.data.join("held"));
+    let moved = held.iter().find(|file| file.file_name() == name.file_name());
+    moved.map_or_else(|| name.to_owned(), |file| Path::new("held").join(file))
+}
+
 fn wait_until_problems_name_all(node: &Node, names: &[PathBuf], harm: Harm) {
     let unnamed = || {
         drop(node.client.health("en"));
         let causes = problem_causes(node, "state").concat();
-        names.iter().filter(|name| !causes.contains(name.to_str().unwrap())).collect::<Vec<_>>()
+        let names = names.iter().map(|name| present_name(node, name));
+        names.filter(|name| !causes.contains(name.to_str().unwrap())).collect::<Vec<_>>()
     };
     let waited = node.try_wait_until("the problems", || unnamed().is_empty());
     assert!(waited.is_ok(), "{harm:?}: no problem names {:?}: {waited:?}", unnamed());
