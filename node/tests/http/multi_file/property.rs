@@ -8,6 +8,9 @@ use super::*;
 
 const COLUMNS: [&str; 6] = ["Id", "Datum", "Leverantör", "Kommunkod", "Belopp", "Antal rader"];
 
+/// This seed has a short part that begins with a half-empty column of suppliers.
+const FOUND_SEED: u64 = 499_420_335;
+
 struct Payment {
     id: u32,
     month: u32,
@@ -49,7 +52,10 @@ fn random_part(random: &mut Rand32, number: u32) -> Vec<Payment> {
             .then(|| i64::from(random.rand_range(0..90_000_000)) - 5_000_000),
         lines: random.rand_range(1..9),
     });
-    rows.collect()
+    let mut payments: Vec<Payment> = rows.collect();
+    // A repeated name shows that the empty ones are missing, and do not mean the name above them.
+    payments[1].supplier = payments[0].supplier;
+    payments
 }
 
 impl Style {
@@ -214,7 +220,7 @@ async fn a_table_that_is_split_at_random_gives_the_answers_of_the_whole() {
     let node = empty_node();
     let format_converter = Dataset::new(&node, "converter").await;
 
-    for seed in seeds() {
+    for seed in seeds().filter(|seed| *seed != FOUND_SEED).chain([FOUND_SEED]) {
         println!("seed {seed}");
         let random = &mut Rand32::new(seed);
         let split = Dataset::new(&node, &format!("split-{seed}")).await;
