@@ -70,6 +70,13 @@ impl Leaves {
         self.0.push(leaf(number, piece));
     }
 
+    /// Adds the last piece, and returns the file's id.
+    #[doc(hidden)]
+    pub fn push_last(&mut self, piece: &[u8]) -> FileId {
+        self.push(piece);
+        self.root().unwrap_or_else(|| FileId::from_bytes(blake3::hash(piece).into()))
+    }
+
     /// Decodes leaves from an untrusted peer, and verifies them against the file's id and length.
     pub fn read(bytes: &[u8], file: &FileId, length: u64) -> Option<Self> {
         let (hashes, leftover) = bytes.as_chunks::<32>();

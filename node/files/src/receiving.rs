@@ -3,7 +3,7 @@
 use std::fs::File;
 use std::io::{self, Write};
 
-use dela_protocol::id::{FileId, Sha256};
+use dela_protocol::id::Sha256;
 use dela_protocol::pieces::{Leaves, PIECE_BYTES};
 use sha2::Digest as _;
 
@@ -12,7 +12,7 @@ use crate::{Draft, Received};
 /// The hashes of the bytes that have been written to it.
 #[derive(Debug, Default)]
 pub(crate) struct Hashes {
-    whole: blake3::Hasher,
+    length: u64,
     sha256: sha2::Sha256,
     leaves: Leaves,
     /// The last piece, which is not among the leaves yet.
@@ -21,22 +21,20 @@ pub(crate) struct Hashes {
 
 impl Hashes {
     fn end_piece(&mut self) {
-        self.whole.update(&self.piece);
         self.sha256.update(&self.piece);
         self.leaves.push(&self.piece);
         self.piece.clear();
     }
 
     pub(crate) fn finish(mut self, draft: Draft) -> Received {
-        if dela_protocol::pieces::count(self.piece.len() as u64) > 0 {
-            self.end_piece();
-        }
+        self.sha256.update(&self.piece);
+        let file = self.leaves.push_last(&self.piece);
         Received {
             draft,
             leaves: self.leaves,
-            file: FileId::from_bytes(self.whole.finalize().into()),
+            file,
             sha256: Sha256::from_bytes(self.sha256.finalize().into()),
-            bytes: self.whole.count(),
+            bytes: self.length,
         }
     }
 }
@@ -47,7 +45,10 @@ impl Write for Hashes {
         if self.piece.len() == piece_bytes && !bytes.is_empty() {
             self.end_piece();
         }
-        self.piece.write(&bytes[..bytes.len().min(piece_bytes - self.piece.len())])
+        let written =
+            self.piece.write(&bytes[..bytes.len().min(piece_bytes - self.piece.len())])?;
+        self.length += written as u64;
+        Ok(written)
     }
 
     fn flush(&mut self) -> io::Result<()> {
@@ -95,7 +96,7 @@ mod tests {
         let piece = 1 << 20;
         let unaligned_chunk = 700_001;
 
-        for length in [0, 1, piece, piece + 1, 2 * piece] {
+        for length in [0, 1, piece, piece + 1, 2 * piece, 2 * piece + 1, 5 * piece + 7] {
             let content: Vec<u8> = (0..251).cycle().take(length).collect();
 
             let mut receiving = Receiving::new(files.draft()).unwrap();
@@ -104,6 +105,7 @@ mod tests {
             }
             let received = receiving.finish().unwrap();
 
+            assert_eq!(received.bytes, length as u64);
             assert_eq!(received.file.as_bytes(), blake3::hash(&content).as_bytes());
             assert_eq!(received.sha256, Sha256::from_bytes(sha2::Sha256::digest(&content).into()));
             let verified_leaves =
