@@ -1,23 +1,29 @@
 //! Finds the repeated values of a nearly unique column after all its rows have been read.
 //!
 //! A hash table of millions of values takes a cache miss for each cell, and about as much memory as
-//! the values. Such a column is therefore only appended to. Two small bitmaps then rule out most
-//! values, and the hash table gets the rest.
+//! the values. Such a column is therefore only appended to. Its hashes are then split into
+//! partitions, each of which is small enough for the processor's cache.
 //!
 //! Invariant: the draft is then the same as if each cell had been looked up when it was added.
 
-use core::ops::Range;
+use core::hash::BuildHasher;
 use std::collections::BTreeSet;
 
-use super::index::Index;
+use foldhash::quality::RandomState;
+use hashbrown::HashMap;
+
+use super::index::are_equal;
 use super::{Draft, Grid};
-use crate::model::column::{Values, first_where};
+use crate::model::column::{AT_ONCE, Values, first_where};
 
-/// With this many bits for each value, one unique value in eight is suspected by chance.
-const BITS_PER_VALUE: usize = 8;
+/// The number of partitions that are filled in one pass over the values.
+const PARTITIONS: usize = 256;
 
-/// How many values are handled at a time, so that the processor waits for their memory together.
-const BATCH: u32 = 1_024;
+/// A partition takes eight bytes for each value, so more values than this take several passes.
+const VALUES_PER_PASS: usize = if cfg!(test) { 1_000 } else { 6_000_000 };
+
+/// Each pass hashes all values.
+const PASSES_MAX: usize = 4;
 
 /// How many values may come before an ascending column, such as its titles and its header.
 const LEADING_VALUES_MAX: u32 = 64;
@@ -33,7 +39,7 @@ impl Grid {
 
 impl Draft {
     fn merge_duplicates(&mut self) {
-        let duplicates = find_duplicates(&self.values);
+        let duplicates = find_duplicates(&self.values, &RandomState::default());
         if duplicates.is_empty() {
             return;
         }
@@ -67,41 +73,70 @@ struct Duplicate {
 }
 
 /// Returns the duplicates in ascending order.
-fn find_duplicates(values: &Values) -> Vec<Duplicate> {
+fn find_duplicates(values: &Values, hasher: &impl BuildHasher) -> Vec<Duplicate> {
     if are_distinct_and_ascending(values) {
         return Vec::new();
     }
+    let mut suspects = find_repeated_hashes(values, hasher);
+    suspects.sort_unstable_by_key(|suspect| suspect.number);
+    confirm(suspects, values)
+}
 
-    let mut index = Index::default();
-    let mut filter = RepeatFilter::new(values.ends.len());
-    let mut hashes = Vec::new();
-    // The values are hashed twice, because all hashes would take twice the memory of the filter.
-    for numbers in batches(values) {
-        hashes.clear();
-        hashes.extend(numbers.map(|number| index.hash(values.text(number))));
-        filter.add_all(&hashes);
-    }
+/// Pairs each value whose hash is repeated with the first value that has that hash.
+fn find_repeated_hashes(values: &Values, hasher: &impl BuildHasher) -> Vec<Duplicate> {
+    let passes = values.ends.len().div_ceil(VALUES_PER_PASS).clamp(1, PASSES_MAX);
+    let expected_length = values.ends.len() / passes / PARTITIONS;
+    let mut partitions: Vec<Vec<(u32, u32)>> = (0..PARTITIONS)
+        .map(|_| Vec::with_capacity(expected_length + expected_length / 16))
+        .collect();
+    let mut first_by_hash = HashMap::with_hasher(foldhash::fast::RandomState::default());
+    let mut suspects = Vec::new();
 
-    let mut duplicates = Vec::new();
-    let mut guesses = Vec::new();
-    for numbers in batches(values) {
-        hashes.clear();
-        hashes.extend(numbers.clone().map(|number| index.hash(values.text(number))));
-        let suspects = filter.suspects(numbers, &mut hashes);
+    for pass in 0..passes {
+        for number in 0..values.len() {
+            // Separate bits choose the pass and the partition, and tell values apart within it.
+            let [pass_bits, partition_bits, _, _, short_hash @ ..] =
+                hasher.hash_one(values.bytes(number)).to_le_bytes();
+            if usize::from(pass_bits) * passes / 256 == pass
+                && let Some(partition) = partitions.get_mut(usize::from(partition_bits))
+            {
+                partition.push((u32::from_le_bytes(short_hash), number));
+            }
+        }
 
-        // This loads the texts that the suspects are compared with.
-        index.guess(&hashes, values, &mut guesses);
-        for (number, hash) in suspects.into_iter().zip(&hashes) {
-            match index.find(*hash, values.text(number), values) {
-                Ok(original) => duplicates.push(Duplicate { number, original }),
-                Err(vacancy) => index.insert(vacancy, number),
+        for partition in &mut partitions {
+            first_by_hash.clear();
+            for (short_hash, number) in partition.drain(..) {
+                let original = *first_by_hash.entry(short_hash).or_insert(number);
+                if original != number {
+                    suspects.push(Duplicate { number, original });
+                }
             }
         }
     }
-    duplicates
+    suspects
 }
 
-/// Recognises timestamps and row numbers in order, which need no filter to show that they differ.
+/// Keeps the ascending suspects whose texts are repeated, and corrects their originals.
+fn confirm(mut suspects: Vec<Duplicate>, values: &Values) -> Vec<Duplicate> {
+    // A text that shares only its hash with the first one can still equal another such text.
+    let mut first_by_text = HashMap::with_hasher(RandomState::default());
+
+    for batch in suspects.chunks_mut(AT_ONCE) {
+        let originals: Vec<u32> = batch.iter().map(|suspect| suspect.original).collect();
+        let original_texts = values.select(&originals, 0);
+        for (suspect, original_text) in batch.iter_mut().zip(original_texts.iter()) {
+            let text = values.bytes(suspect.number);
+            if !are_equal(text, original_text.as_bytes()) {
+                suspect.original = *first_by_text.entry(text).or_insert(suspect.number);
+            }
+        }
+    }
+    suspects.retain(|suspect| suspect.original != suspect.number);
+    suspects
+}
+
+/// Recognises timestamps and row numbers in order, which need no hashes to show that they differ.
 fn are_distinct_and_ascending(values: &Values) -> bool {
     // A longer number is a greater one.
     let sort_key = |number: u32| (values.bytes(number).len(), values.bytes(number));
@@ -121,62 +156,48 @@ fn are_distinct_and_ascending(values: &Values) -> bool {
     (0..leading).map(sort_key).all(|key| seen.insert(key) && !occurs_in_rest(key))
 }
 
-fn batches(values: &Values) -> impl Iterator<Item = Range<u32>> {
-    let count = values.len();
-    (0..count)
-        .step_by(BATCH as usize)
-        .map(move |first| first..count.min(first.saturating_add(BATCH)))
-}
+#[cfg(test)]
+mod tests {
+    use core::hash::{BuildHasherDefault, Hasher};
 
-/// Tells the hashes that were added only once from those that may have been added again.
-struct RepeatFilter(Vec<FilterWord>);
+    use super::*;
 
-#[derive(Debug, Clone, Copy, Default)]
-struct FilterWord {
-    seen: u32,
-    repeated: u32,
-}
+    /// A hasher under which all texts of one length collide.
+    #[derive(Default)]
+    struct Length(u64);
 
-impl RepeatFilter {
-    fn new(values: usize) -> Self {
-        Self(vec![FilterWord::default(); (values * BITS_PER_VALUE).div_ceil(32).max(1)])
-    }
+    impl Hasher for Length {
+        fn write(&mut self, bytes: &[u8]) {
+            self.0 = bytes.len() as u64;
+        }
 
-    /// Returns the word of a hash, from its high bits, and its bit there, from its low bits.
-    #[inline]
-    const fn place(&self, hash: u32) -> (usize, u32) {
-        let word = (hash as u64).wrapping_mul(self.0.len() as u64) >> 32;
-        (word as usize, 1 << (hash % 32))
-    }
-
-    fn add_all(&mut self, hashes: &[u32]) {
-        for hash in hashes {
-            let (word, bit) = self.place(*hash);
-            if let Some(word) = self.0.get_mut(word) {
-                word.repeated |= word.seen & bit;
-                word.seen |= bit;
-            }
+        fn finish(&self) -> u64 {
+            self.0.wrapping_mul(0x9e37_79b9_7f4a_7c15)
         }
     }
 
-    /// Keeps the hashes that may be repeated, and returns the numbers of their values.
-    fn suspects(&self, numbers: Range<u32>, hashes: &mut Vec<u32>) -> Vec<u32> {
-        let may_be_repeated = |hash: &u32| {
-            let (word, bit) = self.place(*hash);
-            self.0.get(word).is_some_and(|word| word.repeated & bit != 0)
-        };
-        // All words are loaded before any branch depends on one.
-        let flags: Vec<bool> = hashes.iter().map(may_be_repeated).collect();
-
-        let mut is_suspect = flags.iter();
-        hashes.retain(|_| is_suspect.next() == Some(&true));
-        numbers.zip(flags).filter(|(_, is_suspect)| *is_suspect).map(|(number, _)| number).collect()
+    fn duplicate_pairs(values: &Values, hasher: &impl BuildHasher) -> Vec<(u32, u32)> {
+        find_duplicates(values, hasher).iter().map(|found| (found.number, found.original)).collect()
     }
-}
 
-#[cfg(test)]
-mod tests {
-    use super::*;
+    #[test]
+    fn duplicates_are_found_in_any_number_of_passes_even_if_hashes_collide() {
+        for count in [500, 1_500, 2_500, 10_000] {
+            let texts = crate::text::bytes::random_texts(&["a", "b", "å", "1"], 8, count);
+            let mut values = Values::default();
+            let mut first_by_text = std::collections::HashMap::new();
+            let mut expected = Vec::new();
+            for text in &texts {
+                let number = values.add(text).unwrap();
+                let original = *first_by_text.entry(text).or_insert(number);
+                expected.extend((original != number).then_some((number, original)));
+            }
+
+            assert!(expected.len() > 100);
+            assert_eq!(duplicate_pairs(&values, &RandomState::default()), expected);
+            assert_eq!(duplicate_pairs(&values, &BuildHasherDefault::<Length>::new()), expected);
+        }
+    }
 
     /// Returns the number of each duplicate and of its original, in a column with these cells above
     /// the numbers from 0 to 999.
@@ -188,7 +209,7 @@ mod tests {
         for number in 0..1_000 {
             values.add(&number.to_string());
         }
-        find_duplicates(&values).iter().map(|found| (found.number, found.original)).collect()
+        duplicate_pairs(&values, &RandomState::default())
     }
 
     #[test]
