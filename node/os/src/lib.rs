@@ -1,10 +1,11 @@
 //! Operating system services of a node: the clock, atomic file writes, the data folder, free disk
-//! space, the policy for panics and sandboxed subprocesses.
+//! space, the page cache, the policy for panics and sandboxed subprocesses.
 
 pub mod atomic_file;
 pub mod clock;
 pub mod data_folder;
 pub mod disk;
+pub mod page_cache;
 pub mod panics;
 pub mod state_file;
 #[doc(hidden)]

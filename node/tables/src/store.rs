@@ -41,6 +41,10 @@ pub trait Storage: Debug + Send + Sync {
     /// Fills `buffer` with the bytes from `offset` on. It is an error if there are too few.
     fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<()>;
 
+    /// Tells that a reader has passed the bytes before `end`, so that they need not stay cached.
+    #[doc(hidden)]
+    fn release_before(&self, _end: u64) {}
+
     /// Returns the storage itself, if its owner needs to recognise it.
     #[doc(hidden)]
     fn as_any(&self) -> Option<&dyn core::any::Any> {

@@ -14,6 +14,7 @@ use std::process::{ExitCode, Stdio};
 
 use dela_files::{CheckedFile, Contents, Draft, EditionSchema, Instructions};
 use dela_os::disk::Disk;
+use dela_os::page_cache;
 use dela_os::subprocess::{Program, Role, WorkerExit, confine, limit_output};
 use dela_tables::{
     Encoder, Hint, Input, PrivacyCheck, PrivacyReport, Refusal, Sentence, Storage, about,
@@ -40,6 +41,10 @@ fn contents_without_tables(
     Contents { findings, warnings, about, refusal, schema, key, ..Contents::default() }
 }
 
+/// How much of a parsed file stays in the page cache. The memory of the rest is reused for its table,
+/// so that a large upload does not push other tables out of the cache.
+const CACHED_BYTES: u64 = 64 * 1024 * 1024;
+
 /// A data file, which is read in parts.
 #[derive(Debug)]
 pub(super) struct DataFile(pub(super) File);
@@ -47,6 +52,10 @@ pub(super) struct DataFile(pub(super) File);
 impl Storage for DataFile {
     fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<()> {
         self.0.read_exact_at(buffer, offset)
+    }
+
+    fn release_before(&self, end: u64) {
+        page_cache::release(&self.0, CACHED_BYTES..end);
     }
 }
 
@@ -78,21 +87,23 @@ fn read(
         }
     };
 
-    let encoders: Vec<_> = tables.iter().map(Encoder::new).collect();
     let (schema, is_complete) = schemas::describe(&tables);
     let (key, schema) = schemas::key_and_schema(how, schema, is_complete);
+    let outlines = outlines(&tables);
+    let about = about(name, &tables);
+    let encoders: Vec<_> = tables.into_iter().map(Encoder::owning).collect();
     let contents = Contents {
-        tables: outlines(&tables),
+        tables: outlines,
         findings: privacy.findings,
         warnings: privacy.warnings,
-        about: about(name, &tables),
+        about,
         refusal: None,
         is_interrupted: false,
         schema,
         key,
         lengths: encoders.iter().map(Encoder::bytes).collect(),
     };
-    contents.write_with(to, |to| encoders.iter().try_for_each(|encoder| encoder.write(to)))
+    contents.write_with(to, |to| encoders.into_iter().try_for_each(|encoder| encoder.write(to)))
 }
 
 /// Runs the worker that parses tables.

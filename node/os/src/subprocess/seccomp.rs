@@ -112,6 +112,7 @@ fn install_filter() -> Result<(), Box<dyn std::error::Error>> {
     let allowed_calls = [
         libc::SYS_read,
         libc::SYS_pread64,
+        libc::SYS_fadvise64,
         libc::SYS_write,
         libc::SYS_writev,
         libc::SYS_mmap,

@@ -27,6 +27,10 @@ fn die(way: &str) {
             assert!(Command::new("/bin/true").status().is_err(), "a program was started");
             std::process::exit(0);
         }
+        "advise" => {
+            rustix::fs::fadvise(&output, 0, None, rustix::fs::Advice::DontNeed).unwrap();
+            std::process::exit(0);
+        }
         // Block until the test kills the process.
         _ => drop(std::io::stdin().read(&mut [0])),
     }
@@ -76,6 +80,11 @@ fn each_cause_of_a_workers_death_is_distinguished() {
         None,
         "a child that the sandbox keeps from opening anything exits normally"
     );
+}
+
+#[test]
+fn a_worker_may_release_its_input_from_the_page_cache() {
+    assert_eq!(exit_of_child("advise"), None);
 }
 
 /// Imitates a systemd unit whose filter lacks the `seccomp` call.

@@ -159,6 +159,8 @@ impl Pieces<'_> {
             bytes.truncate(memchr::memrchr(b'\n', &bytes)? + 1);
         }
         self.at += bytes.len();
+        self.input.storage?.release_before(self.at as u64);
+
         let has_nul = memchr::memchr(0, &bytes).is_some();
         if has_nul {
             return None;
@@ -178,6 +180,8 @@ impl Pieces<'_> {
 
 #[cfg(test)]
 mod tests {
+    use core::sync::atomic::{AtomicU64, Ordering};
+
     use super::*;
 
     use crate::{Hint, PrivacyCheck, check_privacy, read, read_input};
@@ -279,6 +283,35 @@ mod tests {
         let read_whole = Outcome { is_streamed: false, findings: 0 };
         assert_eq!(read_in_pieces_and_whole(&mixed), read_whole);
         assert_eq!(read_in_pieces_and_whole(escaped.as_bytes()), read_whole);
+    }
+
+    /// A file that records how much of it was released.
+    #[derive(Debug)]
+    struct Releasing {
+        bytes: Vec<u8>,
+        released: AtomicU64,
+    }
+
+    impl Storage for Releasing {
+        fn read_at(&self, offset: u64, buffer: &mut [u8]) -> io::Result<()> {
+            assert!(offset >= self.released.load(Ordering::Relaxed), "{offset} is read again");
+            self.bytes.as_slice().read_at(offset, buffer)
+        }
+
+        fn release_before(&self, end: u64) {
+            self.released.store(end, Ordering::Relaxed);
+        }
+    }
+
+    #[test]
+    fn each_piece_is_released_after_its_last_read() {
+        let file =
+            Releasing { bytes: ledger(|_| "Köp").into_bytes(), released: AtomicU64::new(0) };
+        let input = Input { piece_bytes: 3_001, ..Input::new(&file, file.bytes.len()) };
+
+        read_input(&input, Hint::default(), &[]).unwrap();
+
+        assert_eq!(file.released.load(Ordering::Relaxed), file.bytes.len() as u64);
     }
 
     #[test]

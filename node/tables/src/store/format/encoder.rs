@@ -1,5 +1,6 @@
 //! Writes a table in memory in its stored form, a block at a time.
 
+use std::borrow::Cow;
 use std::io::{self, Write};
 
 use super::stream::{EMPTY, append_amounts};
@@ -23,8 +24,9 @@ const ROW_TEXT_GROWTH_MAX: usize = 4;
 #[derive(Debug)]
 pub struct Encoder<'t> {
     head: Vec<u8>,
-    /// Each column with the encoded amount of each of its values.
-    columns: Vec<(&'t Column, Extent, Vec<u8>)>,
+    columns: Vec<Cow<'t, Column>>,
+    /// For each column, its extent and the encoded amount of each of its values.
+    layouts: Vec<(Extent, Vec<u8>)>,
     copies: Vec<u8>,
 }
 
@@ -32,11 +34,11 @@ impl<'t> Encoder<'t> {
     /// Derives the head of a table.
     pub fn new(table: &'t Table) -> Self {
         let copies = copies::find(table);
-        let describe = |column: &'t Column| {
+        let describe = |column: &Column| {
             let (head, amounts) = describe(column);
-            ((column, head.extent, amounts), head)
+            ((head.extent, amounts), head)
         };
-        let (columns, heads) = table.columns.iter().map(describe).unzip();
+        let (layouts, heads) = table.columns.iter().map(describe).unzip();
         let head = Head {
             table: FieldsOf(table),
             schema: table.schema(),
@@ -50,35 +52,43 @@ impl<'t> Encoder<'t> {
         let beginning = if has_unsorted { BEGINNING_UNSORTED } else { BEGINNING };
         Self {
             head: [&beginning[..], &(json.len() as u64).to_le_bytes(), &json].concat(),
-            columns,
+            columns: table.columns.iter().map(Cow::Borrowed).collect(),
+            layouts,
             copies: copies.unwrap_or_default(),
         }
+    }
+
+    /// Like [`Self::new`], but each column is freed when it has been written. Its memory can then
+    /// hold the output of the next.
+    pub fn owning(table: Table) -> Self {
+        let Encoder { head, layouts, copies, .. } = Encoder::new(&table);
+        Self { head, columns: table.columns.into_iter().map(Cow::Owned).collect(), layouts, copies }
     }
 
     /// Returns the length of the output.
     pub fn bytes(&self) -> u64 {
         (self.head.len() + self.copies.len()) as u64
-            + self.columns.iter().map(|(_, extent, _)| extent.end()).sum::<u64>()
+            + self.layouts.iter().map(|(extent, _)| extent.end()).sum::<u64>()
     }
 
     /// Writes the table.
-    pub fn write(&self, out: &mut dyn Write) -> io::Result<()> {
+    pub fn write(self, out: &mut dyn Write) -> io::Result<()> {
         out.write_all(&self.head)?;
-        for (column, extent, amounts) in &self.columns {
+        for (column, (extent, amounts)) in self.columns.into_iter().zip(self.layouts) {
             write_ends(&column.values.ends, out)?;
             out.write_all(column.values.text.as_bytes())?;
-            write_rows(column, out, |bytes, codes| {
+            write_rows(&column, out, |bytes, codes| {
                 append_codes(bytes, codes, extent.code_width());
             })?;
             if extent.amount_width > 0 {
-                write_rows(column, out, |bytes, codes| {
-                    append_amounts(bytes, codes, amounts, extent.amount_width);
+                write_rows(&column, out, |bytes, codes| {
+                    append_amounts(bytes, codes, &amounts, extent.amount_width);
                 })?;
             }
             // Some columns also have a copy of their text in row order.
             if extent.row_text_bytes > 0 {
                 let mut ends = Vec::with_capacity(column.codes.len());
-                write_rows(column, out, |bytes, codes| {
+                write_rows(&column, out, |bytes, codes| {
                     let texts = column.values.select(codes, bytes.capacity());
                     let bytes_before = ends.last().copied().unwrap_or(0);
                     ends.extend(texts.ends.iter().map(|end| bytes_before + end));
@@ -192,9 +202,20 @@ mod tests {
 
         let encoder = Encoder::new(&table);
 
-        let has_row_text = encoder.columns.iter().map(|(_, column, ..)| column.row_text_bytes > 0);
+        let has_row_text = encoder.layouts.iter().map(|(extent, _)| extent.row_text_bytes > 0);
         assert_eq!(has_row_text.collect::<Vec<_>>(), [false, true]);
         assert_eq!(encoder.bytes(), table.encode().len() as u64);
+    }
+
+    #[test]
+    fn an_owned_table_is_written_like_a_borrowed_one() {
+        let table = numbers_and_scattered_texts();
+        let expected = table.encode();
+
+        let mut written = Vec::new();
+        Encoder::owning(table).write(&mut written).unwrap();
+
+        assert_eq!(written, expected);
     }
 
     #[test]
