@@ -184,6 +184,7 @@ impl Jobs {
     pub fn log(&self, id: &str) -> Result<JobLog, JobError> {
         let mut log = JobLog::default();
         log.runs = self.read(id, |entry| entry.runs.clone())?;
+        self.0.index.acknowledge_background_writes();
         Ok(log)
     }
 

@@ -10,6 +10,7 @@
 //!   for them, within a limit.
 //! - This module uses no types from the HTTP server, the storage engine or the search engine.
 
+use core::sync::atomic::{AtomicU64, Ordering};
 use core::time::Duration;
 use std::sync::{Arc, OnceLock};
 
@@ -147,6 +148,8 @@ struct Caches {
     /// The time of the last search that could find values in tables.
     values_sought_at: Mutex<Option<std::time::Instant>>,
     progress: Mutex<IndexingProgress>,
+    /// The last change of the latest write that no client waited for.
+    background_change: AtomicU64,
     arrivals: Mutex<gaps::Arrivals>,
     latest_changes: Mutex<feed::LatestChanges>,
     news: VersionedCache<State, Day, Arc<News>>,
@@ -442,6 +445,19 @@ impl Index {
     pub(crate) fn record_own_write(&self) -> Result<(), IndexError> {
         self.parts.indexer.record_own_write(self.parts.reader.last_change()?);
         Ok(())
+    }
+
+    /// Records a write that no client waits for, such as a job's. Searches wait for it only after
+    /// [`Self::acknowledge_background_writes`], because each wait forces a commit of the index.
+    pub(crate) fn record_background_write(&self) -> Result<(), IndexError> {
+        self.caches.background_change.fetch_max(self.parts.reader.last_change()?, Ordering::SeqCst);
+        Ok(())
+    }
+
+    /// Makes later searches wait for the background writes so far. Call it before a client is told
+    /// of one.
+    pub(crate) fn acknowledge_background_writes(&self) {
+        self.parts.indexer.record_own_write(self.caches.background_change.load(Ordering::SeqCst));
     }
 
     /// Fails while clock skew makes this node and its peers reject each other's signed messages.

@@ -29,6 +29,7 @@ mod redaction;
 mod renaming;
 mod replacing;
 mod restores;
+mod searching;
 mod series;
 
 /// Only a failing test waits this long.

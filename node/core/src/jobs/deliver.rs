@@ -364,7 +364,7 @@ impl Jobs {
         run.rows = plan.file.edition.tables.first().map(|table| table.rows);
 
         // Removals take the same lock.
-        let locked = publisher.lock_for_publishing().await?;
+        let locked = publisher.lock_for_publishing().await?.in_background();
         publisher.own_dataset(DatasetName::Id(target.dataset)).await?;
         let file_now = self.read_files(target.dataset).await?.file_of(target);
         let is_removed =

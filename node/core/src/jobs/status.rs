@@ -96,6 +96,7 @@ impl Jobs {
     }
 
     pub(super) fn view(&self, snapshot: Snapshot) -> Job {
+        self.0.index.acknowledge_background_writes();
         let entry = snapshot.entry;
         let files = self.known_files(entry.dataset);
         let only_file = entry.only_target().map(|target| files.file_of(&target));

@@ -33,6 +33,8 @@ const SMALL_PUBLICATION_MAX: usize = 100;
 #[derive(Debug)]
 pub(crate) struct PublishGuard {
     pub(super) publisher: Publisher,
+    /// Whether no client waits for the publication.
+    is_in_background: bool,
     _lock: OwnedMutexGuard<()>,
 }
 
@@ -72,11 +74,18 @@ impl Publisher {
 
     /// Takes the publishing lock even if the node cannot publish, for changes to its files.
     pub(super) async fn lock(&self) -> PublishGuard {
-        PublishGuard { publisher: self.clone(), _lock: Arc::clone(&self.mutex).lock_owned().await }
+        let lock = Arc::clone(&self.mutex).lock_owned().await;
+        PublishGuard { publisher: self.clone(), is_in_background: false, _lock: lock }
     }
 }
 
 impl PublishGuard {
+    /// Marks the publication as one that no client waits for, so that searches do not either.
+    pub(crate) const fn in_background(mut self) -> Self {
+        self.is_in_background = true;
+        self
+    }
+
     /// Runs `work` with the publisher on a blocking thread.
     pub(super) async fn blocking<T: Send + 'static>(
         &self,
@@ -165,7 +174,11 @@ impl PublishGuard {
         let sent =
             request(&self.publisher.commands, |reply| Command::Publish { statements, reply });
         let published = sent.await.ok_or(PublishError::Stopped)??;
-        self.publisher.index.record_own_write()?;
+        if self.is_in_background {
+            self.publisher.index.record_background_write()?;
+        } else {
+            self.publisher.index.record_own_write()?;
+        }
 
         self.retract_lists(lists).await?;
         if may_change_links {
