@@ -13,8 +13,9 @@ use tokio::io::AsyncWriteExt as _;
 use crate::error::{ApiError, ApiResult};
 use crate::request::body_error;
 
-/// The most chunks of a body that are written and hashed at a time.
-const CHUNKS_AT_ONCE: usize = 8;
+/// How much of a body is collected before it is written and hashed. Each batch wakes another thread,
+/// which costs more than writing one chunk.
+const BATCH_BYTES: usize = 1024 * 1024;
 
 /// Returns the number in a header, if there is one.
 pub fn number(headers: &HeaderMap, name: impl AsHeaderName) -> Option<u64> {
@@ -34,22 +35,27 @@ pub async fn write<E: std::error::Error + 'static>(
 
     let draft = files.draft();
     let mut file = blocking(move || Receiving::new(draft)).await.map_err(UploadError::Disk)?;
-    let mut batches = core::pin::pin!(
-        chunks.map(|chunk| chunk.map_err(|error| body_error(&error))).ready_chunks(CHUNKS_AT_ONCE)
-    );
-
+    let mut chunks = core::pin::pin!(chunks);
+    let mut batch = Vec::new();
     let mut received_bytes = 0;
-    while let Some(batch) = batches.next().await {
-        let batch: Vec<Bytes> = batch.into_iter().collect::<ApiResult<_>>()?;
-        received_bytes += batch.iter().map(|chunk| chunk.len() as u64).sum::<u64>();
+    while let Some(chunk) = chunks.next().await {
+        let chunk = chunk.map_err(|error| body_error(&error))?;
+        received_bytes += chunk.len() as u64;
         if received_bytes > SHARED_FILE_BYTES_MAX {
             return Err(UploadError::TooLarge.into());
         }
-        // The file moves to the blocking thread and back.
-        let write_batch = move || batch.iter().try_for_each(|chunk| file.add(chunk)).map(|()| file);
-        file = blocking(write_batch).await.map_err(UploadError::Disk)?;
+
+        batch.extend_from_slice(&chunk);
+        if batch.len() >= BATCH_BYTES {
+            // The file and the buffer move to the blocking thread and back.
+            let write_batch = move || file.add(&batch).map(|()| (file, batch));
+            (file, batch) = blocking(write_batch).await.map_err(UploadError::Disk)?;
+            batch.clear();
+        }
     }
-    Ok(blocking(move || file.finish()).await.map_err(UploadError::Disk)?)
+
+    let finish = move || file.add(&batch).and_then(|()| file.finish());
+    Ok(blocking(finish).await.map_err(UploadError::Disk)?)
 }
 
 /// Streams chunks to a file, and returns the number of bytes. Fails with `too_large` if they exceed
