@@ -209,7 +209,7 @@ impl TableProfile {
                     continue;
                 }
                 cells.codes(block.clone(), &mut codes);
-                column.filled += codes.iter().filter(|code| **code < cells.column.ranked).count();
+                column.filled += count_below(&codes, cells.column.ranked);
                 let first_missing_code = cells.column.odd_codes().end;
                 for (sum, code) in
                     row_sums.iter_mut().zip(&codes).filter(|(_, code)| **code < first_missing_code)
@@ -241,6 +241,12 @@ impl TableProfile {
         let rows = sample.values().filter_map(|(row, _)| u32::try_from(*row).ok());
         Vec::from_iter(rows.collect::<BTreeSet<u32>>())
     }
+}
+
+/// Counts the codes of a block that are below a bound.
+fn count_below(codes: &[u32], bound: u32) -> usize {
+    // Without a check for overflow, the loop compiles to vector instructions.
+    codes.iter().fold(0_u32, |count, code| count.wrapping_add(u32::from(*code < bound))) as usize
 }
 
 /// The hashes of a column's distinct values.

@@ -170,10 +170,16 @@ impl Values {
 
 /// Returns a text with only these ascending ranges, which end at character boundaries.
 fn keep_ranges(mut text: String, ranges: &[Range<usize>]) -> String {
-    // One range needs no validation of the result, which is slow for Swedish text.
-    if let [range] = ranges {
-        text.truncate(range.end);
-        text.drain(..range.start);
+    /// Moving the text once for each of so many ranges is quicker than validating Swedish text.
+    const FEW_RANGES: usize = 12;
+
+    if ranges.len() <= FEW_RANGES {
+        let mut gap_end = text.len();
+        for range in ranges.iter().rev() {
+            text.drain(range.end..gap_end);
+            gap_end = range.start;
+        }
+        text.drain(..gap_end);
         return text;
     }
 
@@ -194,4 +200,29 @@ pub(crate) const AT_ONCE: usize = 256;
 pub(crate) fn prefetch(text: &[u8], ranges: &[Range<usize>]) {
     let byte = |at: usize| text.get(at).copied().unwrap_or_default();
     black_box(ranges.iter().fold(0, |sum, range| sum ^ byte(range.start) ^ byte(range.end)));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn texts_are_retained_between_few_or_many_gaps() {
+        let texts = crate::text::bytes::random_texts(&["a", "å", "€"], 12, 2_000);
+
+        for dropped_every in [1, 2, 50, 500, 5_000] {
+            let is_kept: Vec<bool> = (0..texts.len()).map(|at| at % dropped_every != 0).collect();
+            let mut values = Values::default();
+            for text in &texts {
+                values.add(text);
+            }
+
+            values.retain(&is_kept);
+
+            let kept = texts.iter().zip(&is_kept).filter(|(_, is_kept)| **is_kept);
+            let expected: Vec<&str> = kept.map(|(text, _)| text.as_str()).collect();
+            assert_eq!(values.iter().collect::<Vec<_>>(), expected);
+            assert_eq!(values.text, expected.concat());
+        }
+    }
 }

@@ -4,6 +4,7 @@
 //! Invariant: the year has four digits, so no century is guessed.
 
 use super::{Span, days, number};
+use crate::text::bytes::digit_bits;
 
 const MONTHS: [&[&str]; 12] = [
     &["jan", "januari", "january"],
@@ -56,9 +57,7 @@ pub(super) fn span(text: &str) -> Option<Span> {
 
     // Most texts are rejected cheaply here, because such a date needs a four-digit year and a
     // letter.
-    let mut numbers = text.as_bytes().split(|byte| !byte.is_ascii_digit());
-    let has_year = numbers.any(|number| number.len() == 4);
-    if !has_year || !text.bytes().any(|byte| byte.is_ascii_alphabetic()) {
+    if !may_have_year(text) || !text.bytes().any(|byte| byte.is_ascii_alphabetic()) {
         return None;
     }
 
@@ -92,6 +91,14 @@ pub(super) fn span(text: &str) -> Option<Span> {
     }
 }
 
+/// Returns `false` only if a text has no run of exactly four digits.
+fn may_have_year(text: &str) -> bool {
+    digit_bits(text.as_bytes()).is_none_or(|digits| {
+        let runs_of_four = digits & digits >> 1 & digits >> 2 & digits >> 3;
+        runs_of_four & !(digits >> 4) & !(digits << 1) != 0
+    })
+}
+
 /// Returns the number of a month by its name.
 pub(crate) fn month(word: &str) -> Option<i64> {
     let is_it = |name: &&str| word.eq_ignore_ascii_case(name);
@@ -122,6 +129,19 @@ fn next_part(rest: &mut &str, weekdays: Weekdays) -> Option<Part> {
         }
         if weekdays == Weekdays::Refused || !LEADING.into_iter().any(is_in) {
             return None;
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_run_of_exactly_four_digits_may_be_a_year() {
+        for text in crate::text::bytes::random_texts(&["1", "20", "a", " ", "å"], 32, 5_000) {
+            let has_year = text.split(|c: char| !c.is_ascii_digit()).any(|run| run.len() == 4);
+            assert_eq!(may_have_year(&text), has_year, "{text}");
         }
     }
 }
