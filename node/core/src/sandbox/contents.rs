@@ -103,7 +103,9 @@ fn read(
         key,
         lengths: encoders.iter().map(Encoder::bytes).collect(),
     };
-    contents.write_with(to, |to| encoders.into_iter().try_for_each(|encoder| encoder.write(to)))
+    contents.write_with(to, |to| {
+        encoders.into_iter().try_for_each(|encoder| encoder.write_and_free(to))
+    })
 }
 
 /// Runs the worker that parses tables.

@@ -58,8 +58,7 @@ impl<'t> Encoder<'t> {
         }
     }
 
-    /// Like [`Self::new`], but each column is freed when it has been written. Its memory can then
-    /// hold the output of the next.
+    /// Like [`Self::new`], but owns the table's columns.
     pub fn owning(table: Table) -> Self {
         let Encoder { head, layouts, copies, .. } = Encoder::new(&table);
         Self { head, columns: table.columns.into_iter().map(Cow::Owned).collect(), layouts, copies }
@@ -72,33 +71,53 @@ impl<'t> Encoder<'t> {
     }
 
     /// Writes the table.
-    pub fn write(self, out: &mut dyn Write) -> io::Result<()> {
+    pub fn write(&self, out: &mut dyn Write) -> io::Result<()> {
         out.write_all(&self.head)?;
-        for (column, (extent, amounts)) in self.columns.into_iter().zip(self.layouts) {
-            write_ends(&column.values.ends, out)?;
-            out.write_all(column.values.text.as_bytes())?;
-            write_rows(&column, out, |bytes, codes| {
-                append_codes(bytes, codes, extent.code_width());
-            })?;
-            if extent.amount_width > 0 {
-                write_rows(&column, out, |bytes, codes| {
-                    append_amounts(bytes, codes, &amounts, extent.amount_width);
-                })?;
-            }
-            // Some columns also have a copy of their text in row order.
-            if extent.row_text_bytes > 0 {
-                let mut ends = Vec::with_capacity(column.codes.len());
-                write_rows(&column, out, |bytes, codes| {
-                    let texts = column.values.select(codes, bytes.capacity());
-                    let bytes_before = ends.last().copied().unwrap_or(0);
-                    ends.extend(texts.ends.iter().map(|end| bytes_before + end));
-                    *bytes = texts.text.into_bytes();
-                })?;
-                write_ends(&ends, out)?;
-            }
+        for (column, (extent, amounts)) in self.columns.iter().zip(&self.layouts) {
+            write_column(column, extent, amounts, out)?;
         }
         out.write_all(&self.copies)
     }
+
+    /// Like [`Self::write`], but frees each column that it owns when it has written it. That memory
+    /// can then hold the output of the next.
+    pub fn write_and_free(self, out: &mut dyn Write) -> io::Result<()> {
+        out.write_all(&self.head)?;
+        for (column, (extent, amounts)) in self.columns.into_iter().zip(self.layouts) {
+            write_column(&column, &extent, &amounts, out)?;
+        }
+        out.write_all(&self.copies)
+    }
+}
+
+fn write_column(
+    column: &Column,
+    extent: &Extent,
+    amounts: &[u8],
+    out: &mut dyn Write,
+) -> io::Result<()> {
+    write_ends(&column.values.ends, out)?;
+    out.write_all(column.values.text.as_bytes())?;
+    write_rows(column, out, |bytes, codes| {
+        append_codes(bytes, codes, extent.code_width());
+    })?;
+    if extent.amount_width > 0 {
+        write_rows(column, out, |bytes, codes| {
+            append_amounts(bytes, codes, amounts, extent.amount_width);
+        })?;
+    }
+    // Some columns also have a copy of their text in row order.
+    if extent.row_text_bytes > 0 {
+        let mut ends = Vec::with_capacity(column.codes.len());
+        write_rows(column, out, |bytes, codes| {
+            let texts = column.values.select(codes, bytes.capacity());
+            let bytes_before = ends.last().copied().unwrap_or(0);
+            ends.extend(texts.ends.iter().map(|end| bytes_before + end));
+            *bytes = texts.text.into_bytes();
+        })?;
+        write_ends(&ends, out)?;
+    }
+    Ok(())
 }
 
 fn write_ends(ends: &[u32], out: &mut dyn Write) -> io::Result<()> {
@@ -213,7 +232,7 @@ mod tests {
         let expected = table.encode();
 
         let mut written = Vec::new();
-        Encoder::owning(table).write(&mut written).unwrap();
+        Encoder::owning(table).write_and_free(&mut written).unwrap();
 
         assert_eq!(written, expected);
     }
