@@ -301,7 +301,8 @@ impl Jobs {
         self.note(&entry, JobEvent::Add { name, is_published })?;
 
         JOB.write(&self.0.folder.join(&entry.id), &entry)?;
-        let job = self.insert(entry);
+        let job = self.view(self.snapshot(&entry));
+        self.insert(entry);
         if former.is_some() {
             self.cancel(&job.id);
             went_back::release(&self.0.access.data, &state_name(&job.id))?;
@@ -315,11 +316,9 @@ impl Jobs {
         Ok(self.0.publisher.own_files().note(job.dataset, event)?)
     }
 
-    fn insert(&self, entry: JobEntry) -> Job {
-        let view = self.view(self.snapshot(&entry));
+    fn insert(&self, entry: JobEntry) {
         self.0.entries.lock().insert(entry.id.clone(), entry);
         self.0.changed.send_replace(());
-        view
     }
 
     /// Changes and saves a job. If `change` returns true, its current run is cancelled.
@@ -343,7 +342,8 @@ impl Jobs {
             went_back::release(&self.0.access.data, &state_name(id))?;
         }
 
-        let job = self.insert(entry);
+        let job = self.view(self.snapshot(&entry));
+        self.insert(entry);
         if cancels_run {
             self.cancel(id);
         }

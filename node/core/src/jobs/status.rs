@@ -95,6 +95,7 @@ impl Jobs {
         Snapshot { entry: entry.clone(), progress }
     }
 
+    /// Describes a job to a client, whose searches must then find its editions.
     pub(super) fn view(&self, snapshot: Snapshot) -> Job {
         self.0.index.acknowledge_background_writes();
         let entry = snapshot.entry;
