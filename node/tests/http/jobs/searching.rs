@@ -19,7 +19,7 @@ async fn a_search_waits_for_a_jobs_edition_only_after_its_status_was_read() {
     let tasks = Tasks::default();
     let jobs = start_jobs(&node, &config_of(&node), &tasks);
     let dataset = create_dataset(&node).await;
-    site.serve(SOURCE_PATH, "text/csv", &table_with_rows(20));
+    site.serve(SOURCE_PATH, "text/csv", table_with_rows(20));
     assert_eq!(count_datasets_with_csv(&node).await, 0);
     // Only a search that waits can wake the indexer from now on.
     node.world().stop_notifying_indexer();
