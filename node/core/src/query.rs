@@ -454,8 +454,8 @@ impl Index {
         Ok(())
     }
 
-    /// Makes later searches wait for the background writes so far. Call it before a client is told
-    /// of one.
+    /// Makes later searches wait for all recorded background writes. Call it before returning the
+    /// result of such a write to a client.
     pub(crate) fn acknowledge_background_writes(&self) {
         self.parts.indexer.record_own_write(self.caches.background_change.load(Ordering::SeqCst));
     }
