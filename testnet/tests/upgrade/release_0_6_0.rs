@@ -1,6 +1,10 @@
 //! The data folder and the backup of release 0.6.0. The fixture's README describes their contents.
 
-use super::{Source, has_set_store_aside, launch_from, uploaded_input};
+use std::fs;
+
+use serde_json::Value;
+
+use super::{Source, fixture, has_set_store_aside, launch_from, uploaded_input};
 use crate::nodes::Node;
 use crate::outcome::{assert_contains, assert_contains_all};
 
@@ -30,6 +34,7 @@ fn the_data_folder_and_the_backup_of_0_6_0_open_whole() {
 
         assert_monthly_table_has_its_sum_and_calendar(&node);
         assert_citation_gives_the_earlier_sum(&node);
+        assert_printed_links_give_the_same_figures(&node);
         assert_snapshots_and_closed_year_are_there(&node);
         assert_kept_and_held_editions_are_there(&node);
         assert_trash_has_the_removed_and_the_withdrawn_file(&node);
@@ -63,6 +68,22 @@ fn assert_citation_gives_the_earlier_sum(node: &Node) {
     let query = format!("Belopp__sum=&_file=inkop&_edition={CITED_EDITION}");
     let result = node.get_json(&format!("/api/v1/datasets/{PURCHASES}/rows?{query}"));
     assert_eq!(result["rows"][0]["Belopp__sum"], 186_668);
+}
+
+fn assert_printed_links_give_the_same_figures(node: &Node) {
+    let printed: Value =
+        serde_json::from_slice(&fs::read(fixture(RELEASE, "printed.json")).unwrap()).unwrap();
+    let citations = printed["citations"].as_object().unwrap();
+    let embeds = printed["embeds"].as_object().unwrap();
+    assert_eq!((citations.len(), embeds.len()), (7, 4));
+
+    for (link, rows) in citations {
+        assert_eq!(node.get_json(link)["rows"], *rows, "{link}");
+    }
+    for (link, figures) in embeds {
+        assert_contains(&node.get_text(link), "<svg");
+        assert_eq!(node.get_text(&link.replace("/embed?", "/chart.csv?")), *figures, "{link}");
+    }
 }
 
 fn assert_snapshots_and_closed_year_are_there(node: &Node) {

@@ -1,6 +1,7 @@
 //! The files, holds, rules, trash and jobs of each release, after their import into one state.
 //!
-//! Each fixture's `shown.json` has the responses of release 0.5.0 for its data folder.
+//! Each fixture's `shown.json` has the responses of release 0.5.0 for its data folder, or of its own
+//! release if that is later.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -13,7 +14,7 @@ use tempfile::TempDir;
 use super::{Source, fixture, launch_from, prepare_node_from_data_folder, unpack};
 use crate::nodes::Node;
 
-const RELEASES: [&str; 6] = ["7a183b7", "a148f8ce", "0.3.0", "0.4.0", "0.5.0", "872b1d75"];
+const RELEASES: [&str; 7] = ["7a183b7", "a148f8ce", "0.3.0", "0.4.0", "0.5.0", "872b1d75", "0.6.0"];
 
 /// The fixture that has something in every store.
 const WITH_EVERY_STORE: &str = "872b1d75";
@@ -44,8 +45,8 @@ fn difference(expected: &Value, found: &Value, path: &str) -> Option<String> {
     }
 }
 
-/// Waits until a node shows all that 0.5.0 did.
-fn wait_for_responses_of_0_5_0(node: &Node, release: &str, source: Source) {
+/// Waits until a node shows all that its fixture has recorded.
+fn wait_for_recorded_responses(node: &Node, release: &str, source: Source) {
     let shown = fs::read(fixture(release, "shown.json")).unwrap();
     let mut shown: BTreeMap<String, Value> = serde_json::from_slice(&shown).unwrap();
     assert!(shown.len() > 3, "{release}");
@@ -81,7 +82,7 @@ fn every_data_folder_shows_the_same_files_holds_rules_trash_and_jobs() {
     for release in RELEASES {
         let node = launch_from(release, Source::DataFolder);
 
-        wait_for_responses_of_0_5_0(&node, release, Source::DataFolder);
+        wait_for_recorded_responses(&node, release, Source::DataFolder);
         for folder in OLD_FOLDERS {
             assert!(!node.data.join(folder).exists(), "{release}: {folder}");
         }
@@ -92,7 +93,7 @@ fn every_data_folder_shows_the_same_files_holds_rules_trash_and_jobs() {
 fn a_backup_with_every_store_shows_the_same() {
     let node = launch_from(WITH_EVERY_STORE, Source::Backup);
 
-    wait_for_responses_of_0_5_0(&node, WITH_EVERY_STORE, Source::Backup);
+    wait_for_recorded_responses(&node, WITH_EVERY_STORE, Source::Backup);
 }
 
 fn data_folder_with_every_store() -> TempDir {
