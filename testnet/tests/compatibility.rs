@@ -12,7 +12,6 @@ use crate::upgrade::fixture;
 mod command_line;
 mod metrics;
 mod openapi;
-mod rust_api;
 mod settings;
 
 /// The folders with the snapshots of releases 0.1.0 to 0.6.0.
