@@ -63,14 +63,15 @@ impl Client {
         self.delete_files(dataset, &[("name", name)])
     }
 
-    /// `DELETE /api/v1/datasets/{id}/files?edition=`: removes one edition of a file.
+    /// `DELETE /api/v1/datasets/{id}/files?edition=`: erases one edition of a file.
     pub fn take_back_edition(
         &self,
         dataset: &str,
         name: &str,
         edition: &FileId,
     ) -> Result<(), ClientError> {
-        self.delete_files(dataset, &[("name", name), ("edition", &edition.to_string())])
+        let edition = edition.to_string();
+        self.delete_files(dataset, &[("name", name), ("edition", &edition), ("trash", "false")])
     }
 
     fn delete_files(&self, dataset: &str, query: &[(&str, &str)]) -> Result<(), ClientError> {

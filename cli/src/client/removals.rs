@@ -21,7 +21,7 @@ impl Client {
         let edition = edition.map(|hash| hash.to_string());
         query.extend(edition.as_deref().map(|hash| ("edition", hash)));
         query.extend(flag_parameter("personal_data", is_personal_data));
-        query.extend(flag_parameter("trash", to_trash));
+        query.push(("trash", if to_trash { "true" } else { "false" }));
 
         let url = self.api_url(&["datasets", dataset, "files"], &query);
         let token = self.token.find(self)?;

@@ -32,6 +32,11 @@ impl Client {
         self.call(Method::DELETE, &["trash", id], &[])
     }
 
+    /// `DELETE /api/v1/trash/{id}?personal_data`: erases a file in the trash as personal data.
+    pub(crate) fn erase_trashed_personal_data(&self, id: &str) -> ApiResult<TrashList> {
+        self.call(Method::DELETE, &["trash", id], &[("personal_data", "true")])
+    }
+
     /// `DELETE /api/v1/trash`: permanently deletes all files in the trash.
     pub fn empty_trash(&self) -> ApiResult<TrashList> {
         self.call(Method::DELETE, &["trash"], &[])

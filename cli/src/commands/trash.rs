@@ -94,6 +94,9 @@ struct EmptyArgs {
     /// Delete only this file: its id in the trash, its name, or the hash of an edition
     #[arg(value_name = "FILE")]
     file: Option<String>,
+    /// Also erase the same bytes in your datasets and at every node, and refuse a later upload of them
+    #[arg(long, requires = "file")]
+    personal_data: bool,
     #[command(flatten)]
     confirm: ConfirmArgs,
     #[command(flatten)]
@@ -277,7 +280,11 @@ impl EmptyArgs {
         super::removal::confirm_if_second_node_exists(client, &self.confirm, output)?;
         let (deleted_count, json) = if let Some(file) = &self.file {
             self.confirm_deletion(&clean(file), output)?;
-            let answer = client.delete_trashed(file)?;
+            let answer = if self.personal_data {
+                client.erase_trashed_personal_data(file)?
+            } else {
+                client.delete_trashed(file)?
+            };
             (answer.value.files.len(), answer.json)
         } else {
             self.delete_listed(client, output)?

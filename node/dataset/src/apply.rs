@@ -61,7 +61,7 @@ pub fn apply(state: &mut State, event: Event, context: &Context) -> Result<Vec<E
         Event::EmptyTrash { entries } => change.empty_trash(&entries),
         Event::Recovered { entry } => change.drop_recovered(&entry),
         Event::DropFromTrash { entry, hash } => change.drop_from_trash(&entry, hash),
-        Event::Withdraw(reason) => change.withdraw(reason),
+        Event::Withdraw { reason, is_listed } => change.withdraw(reason, is_listed),
         Event::HandOver(files) => change.hand_over(files),
         Event::Unlink { names, is_listed } => change.unlink(&names, is_listed),
         Event::Job { job, event } => change.change_job(&job, event),
@@ -163,7 +163,7 @@ impl Change<'_> {
         let state = &mut *self.state;
         state.trash.retain(|entry| !entry.editions.is_empty());
         // The description is kept only so that files can return from the trash.
-        if state.trash.is_empty() && !state.files.iter().any(File::has_upload) {
+        if state.trash.is_empty() && !state.files.iter().any(File::is_public) {
             state.description = None;
         }
 

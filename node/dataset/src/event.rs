@@ -60,8 +60,9 @@ pub enum Event {
     Recovered { entry: String },
     /// An entry of the trash lacks an edition: its bytes were missing, or another dataset has them now.
     DropFromTrash { entry: String, hash: FileId },
-    /// The dataset has just been withdrawn or restricted.
-    Withdraw(TrashReason),
+    /// The dataset has just been withdrawn or restricted. The copies of another organisation's files are
+    /// not kept.
+    Withdraw { reason: TrashReason, is_listed: bool },
     /// The dataset gets exactly the files of another agency's, which it takes over.
     HandOver(Vec<SignedFile>),
     /// The links with these names are gone. The copies of another organisation's files are not kept.
@@ -152,7 +153,7 @@ pub struct Return {
 pub struct Records {
     /// The state of its description.
     pub standing: Standing,
-    /// That description, encoded and in Base64.
+    /// That description, encoded and in Base64, unless it is another organisation's.
     pub description: Option<String>,
     /// Its files, or `None` if the state is known to agree with them.
     pub files: Option<Vec<SignedFile>>,

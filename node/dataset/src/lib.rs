@@ -34,7 +34,8 @@ pub use event::{
 pub use feeds::{Delivery, Interruption, JobFeed, JobFile, LinkFeed};
 pub use file::{Baseline, ClosedFrom, DoubtfulFile, File, FileKey, Hold, OwnEdition, Supplier};
 pub use journal::{Journal, Proposal};
-pub use removals::{Fate, Removals};
+use removals::Fate;
+pub use removals::Removals;
 pub use rules::{FileRules, RuleList};
 pub use state::{ClosedPeriods, ExpiredEdition, GuardSettings, State};
 pub use trash::{TrashEntry, TrashReason};

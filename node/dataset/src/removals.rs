@@ -1,8 +1,7 @@
 //! The agency's signed removals and retractions, as they concern one dataset.
 //!
-//! A removal does not say whether its publisher has kept the file in the trash. A *trash mark* does:
-//! it is a removal with the same time, which names no real file. A node that is restored from an
-//! earlier backup gets both back from its peers, and so knows not to delete its own copy.
+//! A removal deletes the publisher's own copy only if it concerns personal data. Any other may have
+//! returned from a peer, to a node that has the only copy, so its editions move to the trash.
 
 use core::time::Duration;
 
@@ -12,10 +11,7 @@ use dela_protocol::removal::retraction::Retraction;
 use dela_protocol::removal::{Removal, RemovalSet, name_hash};
 use dela_protocol::time::Timestamp;
 
-use crate::{Hold, OwnEdition, TrashEntry, TrashReason};
-
-/// The name in a trash mark. No file can have it, because of its slash.
-const TRASH_MARK: &str = "/trash";
+use crate::{OwnEdition, TrashEntry, TrashReason};
 
 /// How far apart the times of a removal and its retraction can be. Each has a sequence of its own.
 const SAME_ACTION_WITHIN: Duration = Duration::from_secs(2);
@@ -27,7 +23,6 @@ const MILLISECOND: Duration = Duration::from_millis(1);
 pub struct Removals {
     dataset: EntityId,
     of_files: Vec<Removal>,
-    marks: Vec<Removal>,
     retractions: Vec<Retraction>,
     /// The time of the agency's latest removal.
     latest: Option<Timestamp>,
@@ -35,23 +30,18 @@ pub struct Removals {
 
 /// The consequence of the signed removals for an edition that is no longer public.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Fate {
-    /// It must be deleted.
+pub(crate) enum Fate {
+    /// It has personal data, and must be deleted.
     Erased,
-    /// A person moved it to the trash at this time.
+    /// A person removed it at this time.
     Trashed(Timestamp),
 }
 
 impl Removals {
     /// Selects a dataset's part of the agency's set.
     pub fn new(dataset: EntityId, set: Option<&RemovalSet>) -> Self {
-        let mut selected = Self {
-            dataset,
-            of_files: Vec::new(),
-            marks: Vec::new(),
-            retractions: Vec::new(),
-            latest: None,
-        };
+        let mut selected =
+            Self { dataset, of_files: Vec::new(), retractions: Vec::new(), latest: None };
         if let Some(set) = set {
             selected.extend(set.removals(), set.retractions());
         }
@@ -64,7 +54,6 @@ impl Removals {
         removals: impl IntoIterator<Item = &'a Removal>,
         retractions: impl IntoIterator<Item = &'a Retraction>,
     ) {
-        let trash_mark_name = name_hash(TRASH_MARK);
         let has_earlier_removals = self.latest.is_some();
         for removal in removals {
             self.latest = self.latest.max(Some(removal.removed_at));
@@ -73,12 +62,10 @@ impl Removals {
                 continue;
             }
 
-            let list =
-                if removal.name == trash_mark_name { &mut self.marks } else { &mut self.of_files };
             if has_earlier_removals {
-                replace_removal(list, *removal);
+                replace_removal(&mut self.of_files, *removal);
             } else {
-                list.push(*removal);
+                self.of_files.push(*removal);
             }
         }
 
@@ -120,16 +107,8 @@ impl Removals {
     }
 
     /// Returns whether these bytes were removed from any dataset as personal data.
-    fn is_personal_data(&self, hash: FileId) -> bool {
+    pub(crate) fn is_personal_data(&self, hash: FileId) -> bool {
         self.of_files.iter().any(|removal| removal.is_personal_data && removal.file == hash)
-    }
-
-    /// Returns whether a held edition must be deleted: it has personal data, or a restore has brought it
-    /// back although it was accepted and then erased.
-    pub(crate) fn must_erase_hold(&self, hold: &Hold) -> bool {
-        let mut removals = self.of_dataset().filter(|removal| removal.file == hold.hash);
-        self.is_personal_data(hold.hash)
-            || removals.any(|removal| removal.through >= hold.since && !self.is_marked(removal))
     }
 
     /// Returns the retractions of the file `name` that cover the time `at`.
@@ -174,7 +153,7 @@ impl Removals {
     }
 
     /// Returns the fate of an edition that has the name `name`, by the removals of its own bytes.
-    pub(crate) fn fate_by_hash(&self, name: &str, edition: &OwnEdition) -> Option<Fate> {
+    fn fate_by_hash(&self, name: &str, edition: &OwnEdition) -> Option<Fate> {
         let mut latest: Option<&Removal> = None;
         for removal in self.of_files.iter().filter(|removal| removal.file == edition.hash) {
             let is_covered = self.covers(removal, name, edition);
@@ -188,8 +167,7 @@ impl Removals {
             }
         }
 
-        let latest = latest?;
-        Some(if self.is_marked(latest) { Fate::Trashed(latest.removed_at) } else { Fate::Erased })
+        latest.map(|latest| Fate::Trashed(latest.removed_at))
     }
 
     /// Returns whether a removal of an edition's bytes is about this edition of the file `name`.
@@ -209,19 +187,17 @@ impl Removals {
     /// Returns the fate of an edition in the trash.
     pub(crate) fn fate_in_trash(&self, entry: &TrashEntry, edition: &OwnEdition) -> Option<Fate> {
         let fate_by_hash = self.fate_by_hash(&entry.name, edition);
-        let is_erased = fate_by_hash == Some(Fate::Erased);
         let is_retracted_as_personal_data =
             self.retracting(&entry.name, edition.issued_at).any(Retraction::is_personal_data);
-        if is_retracted_as_personal_data || (is_erased && self.is_personal_data(edition.hash)) {
+        if is_retracted_as_personal_data || fate_by_hash == Some(Fate::Erased) {
             return Some(Fate::Erased);
         }
 
-        match entry.reason {
-            // Release 0.5.0 made no marks, so the removal that put it here looks like an erasure.
-            TrashReason::Removed if !self.has_live_mark(entry.trashed_at) => None,
-            TrashReason::Removed | TrashReason::Superseded => is_erased.then_some(Fate::Erased),
-            _ => fate_by_hash.or_else(|| self.fate_by_retraction(entry, edition)),
+        let has_its_reason = matches!(entry.reason, TrashReason::Removed | TrashReason::Superseded);
+        if has_its_reason {
+            return None;
         }
+        fate_by_hash.or_else(|| self.fate_by_retraction(entry, edition))
     }
 
     /// Returns the fate of an edition that had expired when its file was removed, and that a restore
@@ -229,14 +205,7 @@ impl Removals {
     fn fate_by_retraction(&self, entry: &TrashEntry, edition: &OwnEdition) -> Option<Fate> {
         let mut retractions = self.retracting(&entry.name, edition.issued_at);
         let retraction = retractions.find(|retraction| retraction.stated_at < entry.trashed_at)?;
-        let removal = self.removal_beside(retraction)?;
-        if self.is_marked(removal) {
-            return Some(Fate::Trashed(removal.removed_at));
-        }
-
-        let has_lost_its_record =
-            matches!(entry.reason, TrashReason::Unlisted | TrashReason::Unlinked);
-        has_lost_its_record.then_some(Fate::Erased)
+        self.removal_beside(retraction).map(|removal| Fate::Trashed(removal.removed_at))
     }
 
     /// Returns a removal that was made together with a retraction. That of a file whose link is gone
@@ -249,33 +218,6 @@ impl Removals {
         self.of_dataset()
             .filter(|removal| distance(removal) <= SAME_ACTION_WITHIN)
             .min_by_key(distance)
-    }
-
-    /// Returns whether a removal has left its edition in the trash.
-    pub(crate) fn is_marked(&self, removal: &Removal) -> bool {
-        self.has_live_mark(removal.removed_at)
-    }
-
-    fn has_live_mark(&self, removed_at: Timestamp) -> bool {
-        self.live_marks().any(|mark| mark.removed_at == removed_at)
-    }
-
-    /// Returns the marks that have not been revoked.
-    fn live_marks(&self) -> impl Iterator<Item = &Removal> {
-        self.marks.iter().filter(|mark| mark.file == mark_id(mark.removed_at))
-    }
-
-    /// Returns the mark for the removals at `removed_at`.
-    pub(crate) fn trash_mark(&self, removed_at: Timestamp) -> Removal {
-        self.removal(TRASH_MARK, mark_id(removed_at), removed_at, removed_at)
-    }
-
-    /// Returns the revocation of the mark from `trashed_at`, if there is one. That is the same mark
-    /// with a later time.
-    pub(crate) fn revocation(&self, trashed_at: Timestamp, now: Timestamp) -> Option<Removal> {
-        let mut mark = *self.live_marks().find(|mark| mark.removed_at == trashed_at)?;
-        mark.removed_at = now;
-        Some(mark)
     }
 
     /// Describes the removal of an edition.
@@ -303,12 +245,4 @@ fn replace_removal(list: &mut Vec<Removal>, mut removal: Removal) {
         removal.is_personal_data |= earlier.is_personal_data;
     }
     list.push(removal);
-}
-
-/// Returns the hash that stands in a trash mark in place of an edition's.
-fn mark_id(removed_at: Timestamp) -> FileId {
-    FileId::from_bytes(blake3::derive_key(
-        "dela 1 trash mark",
-        &removed_at.as_millis().to_be_bytes(),
-    ))
 }

@@ -161,7 +161,10 @@ impl Scenario {
     }
 
     fn withdraw_and_republish(&mut self) {
-        self.machine.close(Standing::Withdrawn, Event::Withdraw(TrashReason::Withdrawn));
+        self.machine.close(
+            Standing::Withdrawn,
+            Event::Withdraw { reason: TrashReason::Withdrawn, is_listed: false },
+        );
         self.machine.standing = Standing::Public { is_stated: true };
     }
 

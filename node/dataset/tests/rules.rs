@@ -106,7 +106,10 @@ fn emptying_the_trash_of_a_large_dataset_signs_a_removal_for_every_file() {
     let file_count = 70;
     let editions_newest_first: Vec<u8> = (0..12).rev().collect();
     let mut machine = machine_with_files(file_count, &editions_newest_first);
-    machine.close(Standing::Withdrawn, Event::Withdraw(TrashReason::Withdrawn));
+    machine.close(
+        Standing::Withdrawn,
+        Event::Withdraw { reason: TrashReason::Withdrawn, is_listed: false },
+    );
 
     let entries = machine.state().trash.iter().map(|entry| entry.id.clone()).collect();
     machine.run(vec![Event::EmptyTrash { entries }]).unwrap();

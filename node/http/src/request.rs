@@ -175,11 +175,16 @@ impl Parameters {
 
     /// Returns a Boolean parameter. It is false if it is absent, and true if it has no value.
     pub(crate) fn flag(&mut self, name: &'static str) -> ApiResult<bool> {
+        self.flag_or(name, false)
+    }
+
+    /// Like [`Self::flag`], with the value that the parameter has if it is absent.
+    pub(crate) fn flag_or(&mut self, name: &'static str, default: bool) -> ApiResult<bool> {
         if self.given.iter().any(|(key, value)| key == name && value.is_empty()) {
             self.many(name);
             return Ok(true);
         }
-        Ok(self.parsed(name, "true or false")?.unwrap_or(false))
+        Ok(self.parsed(name, "true or false")?.unwrap_or(default))
     }
 
     /// Returns the language for messages: the `language` parameter, or else `Accept-Language`, or

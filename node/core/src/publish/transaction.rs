@@ -141,7 +141,7 @@ impl PublishGuard {
         Ok(())
     }
 
-    /// Signs statements that add no edition. Uploaded files that lose their record move to the trash.
+    /// Signs statements that add no edition. Files that lose their record move to the trash.
     pub(super) async fn send(&self, statements: Vec<Statement>) -> Result<Published, PublishError> {
         let states_saved =
             self.blocking(move |this| Ok((this.save_affected_states(&statements)?, statements)));
@@ -152,9 +152,9 @@ impl PublishGuard {
         }
 
         let update = self.blocking(move |this| {
-            for (dataset, trash_reason) in &affected_datasets {
-                if let Some(reason) = trash_reason {
-                    this.own_files.note_in_memory(*dataset, Event::Withdraw(*reason))?;
+            for (dataset, withdrawal) in &affected_datasets {
+                if let Some(event) = withdrawal {
+                    this.own_files.note_in_memory(*dataset, event.clone())?;
                 }
                 this.own_files.follow(*dataset)?;
             }
@@ -195,19 +195,22 @@ impl PublishGuard {
 
 impl Publisher {
     /// Stores the states of the datasets that some statements concern, before their records change.
-    /// Returns the datasets that have a state, each with the reason if it is about to lose its files.
+    /// Returns the datasets that have a state, each with the event if it is about to lose its files.
     fn save_affected_states(
         &self,
         statements: &[Statement],
-    ) -> Result<BTreeMap<EntityId, Option<TrashReason>>, PublishError> {
+    ) -> Result<BTreeMap<EntityId, Option<Event>>, PublishError> {
         let own = self.index.own();
         let mut datasets = BTreeMap::new();
         for statement in statements {
             let Some((dataset, trash_reason)) = effect_on_files(statement, &own) else { continue };
             let has_state = *self.own_files.follow(dataset)? != State::default();
             if has_state {
-                let first_reason: &mut Option<TrashReason> = datasets.entry(dataset).or_default();
-                *first_reason = first_reason.or(trash_reason);
+                let withdrawal: &mut Option<Event> = datasets.entry(dataset).or_default();
+                if let Some(reason) = trash_reason {
+                    let is_listed = self.index.own_marks()?.is_listed(&dataset);
+                    withdrawal.get_or_insert(Event::Withdraw { reason, is_listed });
+                }
             }
         }
 

@@ -12,6 +12,7 @@ use dela_protocol::id::FileId;
 use dela_protocol::removal::Removal;
 
 use super::Change;
+use super::removal::Target;
 use crate::{
     ClosedFrom, Effect, Event, File, FileKey, Hold, Place, Refusal, Removals, RuleList, State,
 };
@@ -125,9 +126,19 @@ impl Change<'_> {
             let erases_edition = |removal: &Removal| {
                 let covers_edition =
                     removal.file == hold.hash && removal.through >= closed_from.issued_at;
-                covers_edition && !removals.is_marked(removal)
+                covers_edition && removal.is_personal_data
             };
             erased_files.contains(&closed_from.file) || removals.of_dataset().any(erases_edition)
+        });
+    }
+
+    /// Deletes the held closed periods that are copies of erased editions.
+    pub(super) fn erase_closed_copies(&mut self, erased: &[Target]) {
+        self.drop_closed_periods(|closed_from, hold| {
+            let is_copy = |target: &Target| {
+                target.hash == hold.hash && target.issued_at >= closed_from.issued_at
+            };
+            erased.iter().any(is_copy)
         });
     }
 

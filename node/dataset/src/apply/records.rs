@@ -3,7 +3,8 @@
 //! They differ from the state after a restore, a lost store or a damaged state, and when a dataset is
 //! withdrawn or taken over.
 //!
-//! Invariant: an edition that merely lacks a record moves to the trash, unless a link can deliver it.
+//! Invariant: an edition that merely lacks a record moves to the trash, unless it is the copy of another
+//! organisation's file.
 
 use dela_protocol::id::FileId;
 
@@ -11,8 +12,8 @@ use super::Change;
 use super::editions::contains_bytes;
 use crate::trash::TrashOwner;
 use crate::{
-    Context, Delivery, Effect, Fate, File, FileKey, OwnEdition, Place, Records, SignedFile,
-    Standing, State, Supplier, TrashReason,
+    Context, Delivery, Effect, File, FileKey, OwnEdition, Place, Records, SignedFile, Standing,
+    State, Supplier, TrashReason,
 };
 
 impl Change<'_> {
@@ -42,7 +43,7 @@ impl Change<'_> {
             }
         }
         if let Some(reason) = withdrawal_reason {
-            self.withdraw(reason);
+            self.withdraw(reason, is_listed);
         }
 
         self.remember_access(standing);
@@ -68,10 +69,10 @@ impl Change<'_> {
         self.state.withdrawn_rights = rights;
     }
 
-    pub(super) fn withdraw(&mut self, reason: TrashReason) {
+    pub(super) fn withdraw(&mut self, reason: TrashReason, is_listed: bool) {
         for position in 0..self.state.files.len() {
             let editions = core::mem::take(&mut self.state.files[position].editions);
-            self.move_to_trash(position, editions, reason);
+            self.move_to_trash(position, editions, reason, is_listed);
         }
     }
 
@@ -85,22 +86,19 @@ impl Change<'_> {
         self.adopt(files, is_listed);
     }
 
-    /// Moves editions that have lost their record to the trash, except those that came from a link.
+    /// Moves editions that have lost their record to the trash, except a listed dataset's copies.
     fn move_to_trash(
         &mut self,
         position: usize,
         mut editions: Vec<OwnEdition>,
         reason: TrashReason,
+        is_listed: bool,
     ) {
-        let Context { dataset, now, removals, .. } = self.context;
+        let Context { dataset, now, .. } = self.context;
         let file = &self.state.files[position];
-        editions.retain(|edition| {
-            // A link can deliver its editions again, unless it is gone or a person has trashed them.
-            let can_be_fetched_again =
-                edition.supplier == Supplier::Link && reason != TrashReason::Unlinked;
-            !can_be_fetched_again
-                || matches!(removals.fate_by_hash(&file.name, edition), Some(Fate::Trashed(_)))
-        });
+        if is_listed {
+            editions.retain(|edition| edition.supplier != Supplier::Link);
+        }
         let owner = TrashOwner::of(file);
         self.state.add_to_trash(*dataset, owner, editions, reason, *now);
     }
@@ -149,13 +147,13 @@ impl Change<'_> {
             let is_unlinked = !is_listed && file.is_from_link();
             let reason = if is_unlinked { TrashReason::Unlinked } else { TrashReason::Unlisted };
             let editions = core::mem::take(&mut file.editions);
-            return self.move_to_trash(position, editions, reason);
+            return self.move_to_trash(position, editions, reason, is_listed);
         };
 
         let lost =
             file.editions.iter().filter(|edition| !contains_bytes(&signed.editions, edition.hash));
         let lost = lost.cloned().collect();
-        self.move_to_trash(position, lost, TrashReason::Unlisted);
+        self.move_to_trash(position, lost, TrashReason::Unlisted, is_listed);
     }
 
     /// Gives a file the rules of every name that it has had, unless an edition proves its identity.

@@ -1,7 +1,7 @@
 //! Removals: choosing editions, signing their removal, and the consequences for the file.
 //!
 //! Invariants:
-//! - A removal has the same consequences whether it was just made or returns from a peer.
+//! - A removal that returns from a peer deletes nothing but personal data.
 //! - A retraction covers no edition of another file under that file's present name, public or in the
 //!   trash.
 
@@ -51,10 +51,9 @@ impl Change<'_> {
         for removal in &mut removals {
             removal.is_personal_data = is_personal_data;
         }
-        if disposal == Disposal::Trash {
-            removals.push(self.context.removals.trash_mark(removed_at));
-        } else {
-            removals.extend(self.erase_from_trash(targets, removed_at));
+        if disposal != Disposal::Trash {
+            self.erase_from_trash(targets);
+            self.erase_closed_copies(targets);
         }
 
         self.unlist_targets(targets, disposal, removed_at);
@@ -111,14 +110,7 @@ impl Change<'_> {
         let entries: Vec<TrashEntry> =
             self.state.trash.extract_if(.., |entry| ids.contains(&entry.id)).collect();
         let removed_at = self.context.removals.next_time(self.context.now);
-        let mut removals = self.removals_of_withdrawn(&entries, removed_at);
-
-        let removed_by_person = entries.iter().filter(|entry| entry.reason == TrashReason::Removed);
-        let mark_times: BTreeSet<_> = removed_by_person.map(|entry| entry.trashed_at).collect();
-        for trashed_at in mark_times {
-            removals.extend(self.revoke_mark(trashed_at, removed_at));
-        }
-
+        let removals = self.removals_of_withdrawn(&entries, removed_at);
         if !removals.is_empty() {
             self.sign_removals(removals, Vec::new());
         }
@@ -160,41 +152,16 @@ impl Change<'_> {
         self.follow_removals(&all);
     }
 
-    /// Deletes the targets from the trash. Returns the revocations of the marks of entries that are gone.
-    fn erase_from_trash(&mut self, targets: &[Target], removed_at: Timestamp) -> Vec<Removal> {
-        let mut emptied_entry_times = Vec::new();
+    fn erase_from_trash(&mut self, targets: &[Target]) {
         for target in targets {
             let entry_ids: Vec<String> =
                 self.state.trash_of(&target.name).map(|entry| entry.id.clone()).collect();
             for entry in self.state.trash.iter_mut().filter(|entry| entry_ids.contains(&entry.id)) {
-                let had_editions = !entry.editions.is_empty();
                 entry
                     .editions
                     .retain(|edition| edition.identity() != (target.hash, target.issued_at));
-
-                let is_emptied = had_editions && entry.editions.is_empty();
-                if is_emptied && entry.reason == TrashReason::Removed {
-                    emptied_entry_times.push(entry.trashed_at);
-                }
             }
         }
-
-        emptied_entry_times
-            .into_iter()
-            .filter_map(|trashed_at| self.revoke_mark(trashed_at, removed_at))
-            .collect()
-    }
-
-    /// Returns the revocation of the mark from `trashed_at`, unless the trash still needs it. After a
-    /// restore, the editions of one removal can be in several entries.
-    fn revoke_mark(&self, trashed_at: Timestamp, now: Timestamp) -> Option<Removal> {
-        let removals = &self.context.removals;
-        let is_needed = self.state.trash.iter().any(|entry| {
-            let mut fates =
-                entry.editions.iter().map(|edition| removals.fate_by_hash(&entry.name, edition));
-            fates.any(|fate| fate == Some(Fate::Trashed(trashed_at)))
-        });
-        if is_needed { None } else { removals.revocation(trashed_at, now) }
     }
 
     /// Returns the removals of an edition: under its name, and under those that an outdated list may
@@ -295,7 +262,7 @@ impl Change<'_> {
             let mut new_removals = by_file.remove(&file.key).unwrap_or_default();
             new_removals.retain(|removal| Some(removal.removed_at) > file.known_removal);
 
-            file.hold.take_if(|hold| removals.must_erase_hold(hold));
+            file.hold.take_if(|hold| removals.is_personal_data(hold.hash));
             if new_removals.is_empty() {
                 continue;
             }
@@ -313,7 +280,7 @@ impl Change<'_> {
         self.purge_trash(removals);
     }
 
-    /// Deletes the erased editions from the trash. Those that a person has moved there, and that came by
+    /// Deletes personal data from the trash. The editions that a person has removed, and that came by
     /// another way after a restore, get entries of their own.
     fn purge_trash(&mut self, removals: &Removals) {
         let mut new_entries = Vec::new();

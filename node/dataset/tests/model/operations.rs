@@ -88,14 +88,10 @@ pub(super) struct World {
     without_former_names: BTreeSet<u32>,
     /// Those of them that have met a restore. The backup's trash may have them as another file.
     untied: BTreeSet<u32>,
-    /// The lineages that have been public under each name since the backup.
-    owners_since_backup: BTreeMap<String, BTreeSet<u32>>,
     /// The editions that a person has taken down, and not restored.
     trashed: BTreeSet<FileId>,
-    /// The present and former names of the files that were erased whole since the backup.
+    /// The present and former names of the files that were erased as personal data since the backup.
     erased_names: BTreeSet<String>,
-    /// The same for those that went to the trash, which may yet be emptied.
-    trashed_names: BTreeSet<String>,
     backup: Option<(Disk, Local)>,
     log: Vec<(&'static str, Vec<Event>)>,
     noted: Vec<&'static str>,
@@ -120,10 +116,8 @@ impl World {
             erased: BTreeSet::new(),
             without_former_names: BTreeSet::new(),
             untied: BTreeSet::new(),
-            owners_since_backup: BTreeMap::new(),
             trashed: BTreeSet::new(),
             erased_names: BTreeSet::new(),
-            trashed_names: BTreeSet::new(),
             backup: None,
             log: Vec::new(),
             noted: Vec::new(),
@@ -497,51 +491,19 @@ impl World {
             return None;
         }
 
-        let untraceable = self.backed_up_under_other_names(&names);
-        match disposal {
-            Disposal::Trash if only.is_none() => self.trashed_names.extend(names),
-            _ if only.is_none() => self.erased_names.extend(names),
-            _ => {}
-        }
-        if disposal != Disposal::Trash && removed.iter().any(|hash| self.trashed.contains(hash)) {
-            self.erased_names.append(&mut self.trashed_names);
+        if disposal == Disposal::PersonalData && only.is_none() {
+            self.erased_names.extend(names);
         }
         if disposal == Disposal::Trash {
             self.trashed.extend(removed);
         } else if disposal == Disposal::PersonalData {
             self.erased.extend(&removed);
         } else {
-            // An older backup may have had them in the trash already, where they were private.
+            // A restore puts them into the trash.
             self.released.extend(&removed);
-            for hash in removed {
-                if untraceable.contains(&hash) {
-                    self.trashed.insert(hash);
-                } else if !self.was_ever_trashed(hash) {
-                    self.erased.insert(hash);
-                }
-            }
+            self.trashed.extend(removed);
         }
         Some(())
-    }
-
-    /// Returns the editions that the backup has under none of some names, or under one that another file
-    /// has taken since. They may be another file's only copy, so a restore puts them into the trash unless they are personal data.
-    fn backed_up_under_other_names(&self, names: &[String]) -> BTreeSet<FileId> {
-        let files = self.backup.iter().flat_map(|(disk, _)| disk.state().files.clone());
-        let others =
-            files.filter(|file| !names.contains(&file.name) || self.has_changed_owner(&file.name));
-        others.flat_map(|file| file.editions).map(|edition| edition.hash).collect()
-    }
-
-    fn has_changed_owner(&self, name: &str) -> bool {
-        self.owners_since_backup.get(name).is_some_and(|lineages| lineages.len() > 1)
-    }
-
-    fn was_ever_trashed(&self, hash: FileId) -> bool {
-        let mut backed_up = self.backup.iter().flat_map(|(disk, _)| &disk.bytes);
-        let is_in_trash =
-            |(other, place): &(FileId, Place)| *other == hash && matches!(place, Place::Trash(_));
-        backed_up.any(is_in_trash) || self.machine.disk.bytes.iter().any(is_in_trash)
     }
 
     fn restore_from_trash(&mut self) -> Option<()> {
@@ -568,7 +530,6 @@ impl World {
         if self.run("empty trash", vec![Event::EmptyTrash { entries: [entry.id.clone()].into() }]) {
             self.released.extend(entry.hashes());
             if entry.reason == TrashReason::Removed {
-                self.erased_names.append(&mut self.trashed_names);
             }
         }
         Some(())
@@ -584,7 +545,7 @@ impl World {
             )
         };
         self.log.push(("withdraw", Vec::new()));
-        self.machine.close(standing, Event::Withdraw(reason));
+        self.machine.close(standing, Event::Withdraw { reason, is_listed: false });
     }
 
     /// Receives the file `name` from another agency, with one new edition.
@@ -616,7 +577,6 @@ impl World {
         let Some((disk, local)) = backup else {
             self.log.push(("back up", Vec::new()));
             self.erased_names.clear();
-            self.owners_since_backup.clear();
             self.backup = Some((self.machine.disk.clone(), self.local.clone()));
             return;
         };
@@ -692,7 +652,6 @@ impl World {
         for file in &public {
             let own: BTreeSet<u32> =
                 file.editions.iter().map(|it| self.editions[&it.hash].lineage).collect();
-            self.owners_since_backup.entry(file.name.clone()).or_default().extend(&own);
             let is_once = own.intersection(&lineages).all(|lineage| self.untied.contains(lineage));
             require(is_once, &format!("{} is public twice", file.name))?;
             lineages.extend(own);

@@ -23,9 +23,8 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
 
 /// Remove a file from a dataset
 ///
-/// Deletes all its editions, or the one named by `edition`, also from the trash of a withdrawn
-/// dataset. With `trash`, they move to the agency's trash instead. The node stops serving them at
-/// once, even if it cannot publish, and signs a removal.
+/// Moves all its editions, or the one named by `edition`, to the agency's trash. The node stops
+/// serving them at once, even if it cannot publish, and signs a removal.
 /// Other nodes delete their copies when they receive it, and `GET /api/v1/replicas/removals` shows
 /// which have confirmed. A link that delivered the file is paused.
 #[utoipa::path(
@@ -43,8 +42,8 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
             description = "The file has personal data: also remove the same bytes from the \
             agency's other datasets and the trash, and refuse a later upload of them"),
         ("trash" = Option<bool>, Query,
-            description = "Keep the editions in the agency's trash, so that the removal can be \
-            undone. It has no effect on personal data"),
+            description = "True by default. With false, the editions are deleted for good, also from \
+            the trash of a withdrawn dataset. Personal data are always deleted"),
         PreconditionHeaders,
         ("Prefer" = Option<String>, Header,
             description = "`return=representation` asks for a report instead of status 204"),
@@ -66,7 +65,8 @@ pub(crate) async fn remove(
         is_personal_data: parameters.flag("personal_data")?,
         dataset: id.parse::<DatasetName>()?,
     };
-    let disposal = if parameters.flag("trash")? { Disposal::Trash } else { Disposal::Erase };
+    let uses_trash = parameters.flag_or("trash", true)?;
+    let disposal = if uses_trash { Disposal::Trash } else { Disposal::Erase };
     parameters.finish()?;
 
     let precondition = preconditions::read(&headers);

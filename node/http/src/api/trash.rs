@@ -25,7 +25,7 @@ pub(crate) fn routes() -> OpenApiRouter<App> {
 
 /// List the trash
 ///
-/// An uploaded file moves to the trash when its dataset is withdrawn or made non-public, or when
+/// A file moves to the trash when it is removed, when its dataset is withdrawn or made non-public, or when
 /// the catalogue loses its record. It is not served, and it stays until someone deletes it.
 #[utoipa::path(
     get,
@@ -93,14 +93,24 @@ async fn download_trashed_file(
     params(
         ("id" = String, Path,
             description = "The file's id in the trash, its name, or the hash of an edition"),
+        ("personal_data" = Option<bool>, Query,
+            description = "The file has personal data: also remove the same bytes from the \
+            agency's datasets and from every node, and refuse a later upload of them"),
     ),
     responses((status = 200, body = TrashList, description = "The deleted file"))
 )]
 async fn delete_trashed_file(
     app: App,
     Segment(id): Segment,
-    _: NoParameters,
+    mut parameters: Parameters,
 ) -> ApiResult<Json<TrashList>> {
+    let is_personal_data = parameters.flag("personal_data")?;
+    parameters.finish()?;
+    if is_personal_data {
+        let erase = async move { app.publisher.erase_trashed_personal_data(&id).await };
+        let (file, _) = run_to_completion(erase).await?;
+        return Ok(Json(vec![file].into()));
+    }
     run_to_completion(async move { app.publisher.delete_trashed(Some(&id)).await }).await.map(Json)
 }
 

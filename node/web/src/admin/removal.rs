@@ -1,7 +1,7 @@
 //! Removing a file or one edition in the web UI, and resuming the link that delivered it.
 
 use axum::response::Response;
-use dela_catalogue::language::{Words, words};
+use dela_catalogue::language::{Language, Words, words};
 use dela_core::ops::backup::kept_since;
 use dela_core::publish::Disposal;
 use dela_core::publish::{CommitError, Precondition};
@@ -9,7 +9,7 @@ use dela_core::publish::{Publisher, RemovalRequest};
 use dela_core::query::DatasetName;
 use dela_http::App;
 use dela_http::request::run_to_completion;
-use dela_protocol::api::DatasetView;
+use dela_protocol::api::{DatasetView, RemovalReport};
 use dela_protocol::edition::DataFile;
 use dela_protocol::id::FileId;
 use dela_protocol::time::Timestamp;
@@ -35,11 +35,11 @@ pub(super) const RESUME_PATH: &str = "/share/files/resume-link";
 const PERSONAL_DATA: Words =
     words("Vi har publicerat personuppgifter", "We published personal data");
 const PERSONAL_DATA_TEXT: Words = words(
-    "Filen och alla dess utgåvor raderas här och hos alla andra organisationer, också där samma \
-     innehåll finns i era andra datamängder eller i papperskorgen. Det går inte att ångra. Ladda ner \
-     filen först om ni behöver den för er utredning.",
-    "The file and all its editions are deleted here and at all other agencies, also where your \
-     other datasets or the trash have the same content. This cannot be undone. Download the file \
+    "Det som ligger här i papperskorgen raderas, också hos alla andra organisationer och där samma \
+     innehåll finns i era datamängder. Andra utgåvor av filen ligger kvar. Det går inte att ångra. \
+     Ladda ner filen först om ni behöver den för er utredning.",
+    "What is here in the trash is deleted, also at all other agencies and where your datasets have \
+     the same content. Other editions of the file stay. This cannot be undone. Download the file \
      first if you need it for your investigation.",
 );
 const REMOVE_EVERYWHERE: Words = words("Ja, radera överallt", "Yes, delete it everywhere");
@@ -114,14 +114,14 @@ const IS_RESUMED: Words = words(
 );
 
 /// The action that deletes a file with personal data which is in the trash.
-pub(super) fn personal_data(ui: &AdminUi<'_>, dataset: &str, name: &str) -> Html {
+pub(super) fn personal_data(ui: &AdminUi<'_>, entry: &str, name: &str) -> Html {
     html! {
         details {
             summary { (ui.text(PERSONAL_DATA)) span.hidden { " " (name) } }
             p { (ui.text(PERSONAL_DATA_TEXT)) }
             (ui.form(
-                PATH,
-                &[("dataset", &dataset), ("name", &name), ("personal_data", &"yes")],
+                trash::DELETE_PATH,
+                &[("id", &entry), ("personal_data", &"yes")],
                 &ui.delete_button(REMOVE_EVERYWHERE, &name),
             ))
         }
@@ -303,19 +303,25 @@ pub(super) async fn remove(app: App, Submitted { signed, fields }: Submitted) ->
     };
     let report = run_to_completion(remove).await?;
 
+    if is_personal_data {
+        return redirect_to_next_steps(language, &report);
+    }
+
     let done = match &report {
         report if report.is_pending => "removal-pending",
         report if report.is_in_trash => "trashed",
         _ if edition.is_some() => "edition-deleted",
         _ => "taken-back",
     };
+    redirect(language, files::PATH, [("dataset", dataset), ("done", done)])
+}
+
+/// Leads to the page of [`next_steps`].
+pub(super) fn redirect_to_next_steps(language: Language, report: &RemovalReport) -> PageResult {
+    let done = if report.is_pending { "removal-pending" } else { "taken-back" };
     let oldest_backup = report.backups.first().map(|oldest| oldest.made_at.as_millis().to_string());
-    let mut pairs = vec![("dataset", dataset), ("done", done)];
-    if let Some(oldest_backup) = &oldest_backup {
-        pairs.push(("backups", oldest_backup.as_str()));
-    }
-    let page = if is_personal_data { PATH } else { files::PATH };
-    redirect(language, page, pairs)
+    let backups = oldest_backup.as_deref().map(|made_at| ("backups", made_at));
+    redirect(language, PATH, [("done", done)].into_iter().chain(backups))
 }
 
 /// Resumes the link that delivered a removed file.

@@ -24,8 +24,8 @@ pub(super) const DELETE_PATH: &str = "/share/trash/delete";
 
 pub(super) const NAME: Words = words("Papperskorg", "Trash");
 pub(super) const TEXT: Words = words(
-    "Uppladdade filer som inte längre är publicerade. De ligger kvar tills någon raderar dem.",
-    "Uploaded files that are no longer published. They are kept until someone deletes them.",
+    "Filer som inte längre är publicerade. De ligger kvar tills någon raderar dem.",
+    "Files that are no longer published. They are kept until someone deletes them.",
 );
 const EMPTY: Words = words("Papperskorgen är tom.", "The trash is empty.");
 const UNNAMED: Words = words("Fil utan känt namn", "Unnamed file");
@@ -213,9 +213,7 @@ fn trashed_file(ui: &AdminUi<'_>, file: &TrashedFile, is_grouped: bool, failure:
                     p { (ui.delete_button(DELETE_FOR_GOOD, &name)) }
                 }))
             }
-            @if let Some(dataset) = file.dataset && let Some(name) = &file.name {
-                (super::removal::personal_data(ui, &dataset.to_string(), name))
-            }
+            @if file.dataset.is_some() { (super::removal::personal_data(ui, &file.id, name)) }
         }
     }
 }
@@ -266,6 +264,12 @@ pub(super) async fn delete(app: App, Submitted { signed, fields }: Submitted) ->
     if super::twin::must_ask(&app, &fields) {
         return Ok(super::twin::ask(app, signed, DELETE_PATH, fields).await);
     }
-    app.publisher.delete_trashed(Some(fields.value("id"))).await?;
+    let id = fields.value("id").to_owned();
+    if fields.value("personal_data") == "yes" {
+        let erase = async move { app.publisher.erase_trashed_personal_data(&id).await };
+        let (_, report) = run_to_completion(erase).await?;
+        return super::removal::redirect_to_next_steps(signed.language(), &report);
+    }
+    app.publisher.delete_trashed(Some(&id)).await?;
     redirect(signed.language(), PATH, [("done", "deleted")])
 }

@@ -30,6 +30,7 @@ pub(super) struct RecordStamp {
     pub(super) records: [Option<RecordId>; 2],
     removals: u64,
     is_complete: bool,
+    is_listed: bool,
 }
 
 impl OwnFiles {
@@ -150,7 +151,8 @@ impl OwnFiles {
         let description = reader.newest_of(&own, &dataset)?;
         let list = reader.newest_of(&own, &EntityId::of(&own, &Editions::iri(&dataset)))?;
         let records = [description.as_ref().map(Record::id), list.as_ref().map(Record::id)];
-        Ok((RecordStamp { records, removals, is_complete }, description))
+        let is_listed = self.index.own_marks()?.is_listed(&dataset);
+        Ok((RecordStamp { records, removals, is_complete, is_listed }, description))
     }
 
     /// Returns the event that brings `state` in line with the signed records. It lists the files
@@ -167,15 +169,17 @@ impl OwnFiles {
             (_, None) => Standing::Withdrawn,
             (_, Some(record)) => standing_of(record),
         };
-        let description = dataset_record.map(|record| data_encoding::BASE64.encode(record.body()));
+        let is_listed = self.index.own_marks()?.is_listed(&dataset);
+        // A listed dataset never returns from the trash.
+        let restorable = if is_listed { None } else { dataset_record };
+        let description = restorable.map(|record| data_encoding::BASE64.encode(record.body()));
 
         let signed = self.signed(&dataset)?;
-        let mut records = Records { standing, description, files: None, is_listed: false };
+        let mut records = Records { standing, description, files: None, is_listed };
         let needs_former_names = state.lacks_former_names && !signed.is_empty();
         if !state.agrees_with(&signed) || needs_former_names {
             let files = signed.iter().map(|file| self.signed_file_of(dataset, file));
             records.files = Some(files.collect::<Result<_, _>>()?);
-            records.is_listed = self.index.own_marks()?.is_listed(&dataset);
         }
         Ok(Event::Records(Box::new(records)))
     }

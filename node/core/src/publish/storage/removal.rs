@@ -27,6 +27,7 @@ use crate::publish::editions::without_files;
 use crate::publish::review::contracts;
 use crate::publish::state::Change;
 use crate::publish::state::import::delete_old_hold;
+use crate::publish::storage::own_files::TrashOrigin;
 use crate::publish::{CommitError, Precondition, PublishError, PublishGuard, Publisher};
 use crate::query::DatasetName;
 
@@ -94,15 +95,31 @@ impl Publisher {
             Disposal::Erase => dela_dataset::Disposal::Erase,
             Disposal::Trash => dela_dataset::Disposal::Trash,
         };
-        let is_personal_data = request.is_personal_data;
-        let (chosen, backups) = self
-            .blocking(move |this| {
-                let chosen = this.own_files.choose(&request, disposal)?;
-                let backups =
-                    if is_personal_data { this.backups_with(&chosen) } else { Vec::new() };
-                Ok((chosen, backups))
-            })
-            .await?;
+        let chosen = self.blocking(move |this| this.own_files.choose(&request, disposal)).await?;
+        self.remove_chosen(&locked, chosen, disposal).await
+    }
+
+    /// Erases the editions in an entry of the trash as personal data, wherever the same bytes are.
+    pub(super) async fn remove_trashed_personal_data(
+        &self,
+        locked: &PublishGuard,
+        origin: TrashOrigin,
+    ) -> Result<RemovalReport, PublishError> {
+        let chosen = self.blocking(move |this| this.own_files.choose_trashed(&origin)).await?;
+        self.remove_chosen(locked, chosen, dela_dataset::Disposal::PersonalData).await
+    }
+
+    async fn remove_chosen(
+        &self,
+        locked: &PublishGuard,
+        chosen: Vec<Chosen>,
+        disposal: dela_dataset::Disposal,
+    ) -> Result<RemovalReport, PublishError> {
+        let mut backups = Vec::new();
+        if disposal == dela_dataset::Disposal::PersonalData {
+            let chosen = chosen.clone();
+            backups = self.blocking(move |this| Ok(this.backups_with(&chosen))).await?;
+        }
 
         let is_pending = locked.remove(&chosen, disposal).await?;
         let mut report = self.blocking(move |this| Ok(this.report_removal(&chosen))).await?;

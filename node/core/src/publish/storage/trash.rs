@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use dela_catalogue::language::Language;
 use dela_dataset::{Event, TrashReason};
 use dela_files::has_hash;
-use dela_protocol::api::{TrashList, TrashedFile};
+use dela_protocol::api::{RemovalReport, TrashList, TrashedFile};
 use dela_protocol::edition::Editions;
 use dela_protocol::id::EntityId;
 
@@ -127,6 +127,20 @@ impl Publisher {
             Some(view) => Ok((view, path)),
             None => Err(TrashError::Damaged(path)),
         }
+    }
+
+    /// Erases one entry as personal data. Of the public editions, only those with the same bytes go too.
+    pub async fn erase_trashed_personal_data(
+        &self,
+        name: &str,
+    ) -> Result<(TrashedFile, RemovalReport), TrashError> {
+        let locked = self.lock().await;
+        self.refuse_while_held_for_twin().map_err(PublishError::from)?;
+        let trashed = self.trashed(name).await?;
+        let origin = trashed.origin.clone().ok_or(TrashError::UnknownOrigin)?;
+
+        let view = blocking(move || Ok(trashed.view())).await?;
+        Ok((view, self.remove_trashed_personal_data(&locked, origin).await?))
     }
 
     /// Permanently deletes one entry, or all of them. Returns the deleted entries. The files of

@@ -6,7 +6,7 @@ use dela_protocol::id::FileId;
 use dela_protocol::removal::name_hash;
 use dela_protocol::time::Timestamp;
 
-use crate::{Disposal, FileKey, OwnEdition, Removals, State, TrashReason};
+use crate::{Disposal, FileKey, OwnEdition, Removals, State, TrashEntry, TrashReason};
 
 /// An edition to remove.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -76,6 +76,17 @@ impl State {
             targets.extend(self.expired_targets().filter(|target| Some(target.hash) == only_hash));
         }
         targets
+    }
+
+    /// Returns the editions in an entry of the trash. If they are all that is left of their file, it also
+    /// returns the name of that file.
+    pub fn targets_in_trash(&self, entry: &TrashEntry) -> (Vec<Target>, Option<String>) {
+        let name = self.present_name(entry.file, &entry.name);
+        let targets = entry.editions.iter().map(|edition| Target::new(name, edition)).collect();
+
+        let has_other_entry = self.trash_of(name).any(|other| other.id != entry.id);
+        let is_whole_file = self.public_file(name).is_none() && !has_other_entry;
+        (targets, is_whole_file.then(|| name.to_owned()))
     }
 
     /// Returns the hashes of the expired editions of the file `name`.

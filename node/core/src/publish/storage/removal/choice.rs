@@ -7,7 +7,7 @@ use dela_protocol::id::{EntityId, FileId};
 
 use super::{RemovalRequest, former};
 use crate::publish::editions::own_dataset_id;
-use crate::publish::storage::own_files::{OwnFiles, hashes};
+use crate::publish::storage::own_files::{OwnFiles, TrashOrigin, hashes};
 use crate::publish::{PublishError, refused};
 use crate::query::{DatasetName, IndexError};
 
@@ -48,11 +48,26 @@ impl OwnFiles {
             return Ok(vec![Chosen { dataset, targets, whole_file }]);
         }
 
+        self.with_copies(Chosen { dataset, targets, whole_file })
+    }
+
+    /// Chooses the editions in an entry of the trash, as personal data. The caller holds the publishing lock.
+    pub(super) fn choose_trashed(&self, origin: &TrashOrigin) -> Result<Vec<Chosen>, PublishError> {
+        let dataset = origin.dataset;
+        let (targets, whole_file) = self.follow(dataset)?.targets_in_trash(&origin.entry);
+        self.with_copies(Chosen { dataset, targets, whole_file })
+    }
+
+    /// Adds every other edition with the same bytes to a choice of personal data.
+    fn with_copies(&self, chosen: Chosen) -> Result<Vec<Chosen>, PublishError> {
+        let Chosen { dataset, mut targets, whole_file } = chosen;
+
         // Other files may still have the bytes of this file's expired editions.
         let mut removed_hashes: BTreeSet<FileId> =
             targets.iter().map(|target| target.hash).collect();
-        if edition.is_none() {
-            let past_editions = self.past_editions(dataset, name, &state, &removals);
+        if let Some(name) = &whole_file {
+            let state = self.follow(dataset)?;
+            let past_editions = self.past_editions(dataset, name, &state, &self.removals(dataset));
             removed_hashes.extend(past_editions.intersection(&self.kept_hashes()?));
         }
 
