@@ -122,8 +122,8 @@ pub fn description(
     Ok(Description::new(&iri, graph.triples)?)
 }
 
-/// Derives an IRI from the agency and the titles, so that composing the same dataset again updates
-/// it instead of creating a duplicate.
+/// Derives an IRI from the agency and the titles, so that composing the same dataset again creates
+/// no duplicate.
 fn derive_iri(titles: Vec<Text>, agency: &AgencyId) -> String {
     let mut titles: Vec<String> = titles
         .into_iter()

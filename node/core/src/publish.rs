@@ -398,7 +398,7 @@ impl Publisher {
     }
 
     /// Imports a catalogue file: publishes its new and changed entries and, unless the request only
-    /// adds, withdraws those that it lacks. Entries that a source owns are left unchanged.
+    /// adds, withdraws those of earlier imports that it lacks. Entries that a source owns are left unchanged.
     /// `uploads` decides whether datasets with uploaded files are withdrawn.
     pub async fn import_with(
         &self,
@@ -454,7 +454,7 @@ impl Publisher {
         uploads: UploadPolicy,
     ) -> Result<ImportOutcome, PublishError> {
         let language = request.check.language;
-        let published = Arc::new(locked.published_entries().await?);
+        let mut published = locked.published_entries().await?;
         let withdraw = request.withdrawal_scope(&reading, &published);
 
         let reading = self.merge_inventory(reading, request.check).await?;
@@ -464,6 +464,14 @@ impl Publisher {
 
         let left = self.entries_managed_by_sources().await?;
         let scope = ImportScope { left, withdraw, hold_new: false, uploads };
+        let input = Arc::clone(&reading);
+        let (published, imported) = self
+            .blocking(move |this| {
+                let imported = this.imported_with(&input, &published)?;
+                published.keep_concerned(&input, &imported, &this.index.own());
+                Ok((Arc::new(published), imported))
+            })
+            .await?;
         let mut planned =
             locked.plan(published, Arc::clone(&reading), scope, request.dry_run).await?;
 
@@ -475,6 +483,14 @@ impl Publisher {
         self.prepend_import_warnings(&mut planned, request).await?;
         request.check_shrink(&mut planned)?;
 
+        if !request.dry_run {
+            // This comes first, so that no crash leaves an entry that no import withdraws.
+            match self.blocking(move |this| Ok(this.store_imported(&imported)?)).await {
+                // Withdrawals work on a full disk, and the next import adopts its entries again.
+                Err(error) if error.is_disk_full() && takes_away(&planned.statements) => {}
+                stored => stored?,
+            }
+        }
         let mut outcome = locked.carry_out(planned).await?;
 
         // The other warnings were put first, so the plan's own are still the last.
@@ -623,9 +639,20 @@ impl Publisher {
         &self,
         dry_run: bool,
     ) -> Result<ImportOutcome, PublishError> {
-        let request = ImportRequest { dry_run, allow_shrink: true, ..ImportRequest::default() };
-        let mut outcome =
-            self.import_read_with(Reading::default(), &request, UploadPolicy::Withdraw).await?;
+        let locked = self.lock_for_publishing().await?;
+        let published = Arc::new(locked.published_entries().await?);
+        let scope = ImportScope {
+            left: self.entries_managed_by_sources().await?,
+            withdraw: Withdraw::Missing,
+            hold_new: false,
+            uploads: UploadPolicy::Withdraw,
+        };
+        let mut planned = locked.plan(published, Arc::default(), scope, dry_run).await?;
+        let request = ImportRequest { dry_run, ..ImportRequest::default() };
+        self.prepend_import_warnings(&mut planned, &request).await?;
+        let mut outcome = locked.carry_out(planned).await?;
+        drop(locked);
+
         if !dry_run {
             self.withdraw_campaigns(None).await?;
             self.withdraw_notices().await?;

@@ -505,9 +505,9 @@ impl From<CommitError> for ApiError {
             }
             CommitError::Taken { id, .. } => {
                 let hint = format!(
-                    "nothing was changed; choose another title with --title, or add the file to \
-                     that dataset with `dela put FILE --dataset {}`",
-                    id.short()
+                    "nothing was changed; choose another title, change that dataset with `dela edit \
+                     {id}` (PATCH), or add a file to it with `dela put FILE --dataset {id}`",
+                    id = id.short()
                 );
                 (Kind::Exists, hint, Vec::new())
             }

@@ -5,6 +5,7 @@
 
 pub(crate) mod filled_in;
 pub mod identity_numbers;
+mod imported;
 pub(super) mod inventory;
 pub(super) mod losses;
 pub(super) mod messages;

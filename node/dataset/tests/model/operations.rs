@@ -6,8 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use dela_dataset::{
-    Disposal, Event, Hold, JobEvent, Origin, OwnEdition, Place, Refusal, Return, SignedFile,
-    Standing, Submission, Supplier, TrashReason,
+    Disposal, Event, Hold, JobEvent, Origin, OwnEdition, Refusal, Return, SignedFile, Standing,
+    Submission, Supplier, TrashReason,
 };
 use dela_protocol::id::FileId;
 use dela_tables::redaction::{Action, Redaction, Rule};
@@ -529,8 +529,6 @@ impl World {
         let entry = self.pick(&self.machine.state().trash.clone())?;
         if self.run("empty trash", vec![Event::EmptyTrash { entries: [entry.id.clone()].into() }]) {
             self.released.extend(entry.hashes());
-            if entry.reason == TrashReason::Removed {
-            }
         }
         Some(())
     }

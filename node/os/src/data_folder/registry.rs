@@ -312,6 +312,13 @@ pub const REGISTRY: &[Name] = &[
     .sealed("dela month ends 1")
     .warns("En månad kan saknas i nätverkets rapport."),
     Name::new(
+        "imported",
+        "The entries that imports have created",
+        "The next import withdraws nothing. Withdraw any entries that its file no longer has.",
+    )
+    .sealed("dela imported 1")
+    .warns("Nästa import avpublicerar inget. Avpublicera det som filen inte längre innehåller."),
+    Name::new(
         "filled-in",
         "The agency's details as its datasets have them",
         "Datasets may keep a former name.",

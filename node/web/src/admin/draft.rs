@@ -271,17 +271,16 @@ impl SavedDraft {
         index: &Index,
         draft: &Draft,
     ) -> Result<Result<Description, EditError>, ApiError> {
-        let own = index.own();
+        let (iri, is_taken) = iri_of_new(index, draft)?;
         let issuer = defaults::issuer(index, draft)?;
         let is_publisher_unknown =
             matches!(&issuer, Issuer::Known { triples, .. } if triples.is_empty());
         // Faults in fields are collected, so that the form shows them with the two below.
-        let (composition, mut faults) = match composed(draft, &issuer, &own) {
+        let (composition, mut faults) = match composed(draft, &issuer, iri) {
             Err(EditError::Fields(faults)) => (None, faults),
             composition => (Some(composition), Vec::new()),
         };
-        if composition.is_some() && is_published(index, EntityId::of(&own, &iri_for(draft, &own)))?
-        {
+        if composition.is_some() && is_taken {
             faults.push(FieldFault::new("title", Fault::Taken));
         }
         if is_publisher_unknown && draft.publisher_name.trim().is_empty() {
@@ -315,11 +314,21 @@ pub(super) fn own_dataset(index: &Index, id: EntityId) -> Result<(Described, Exi
     Ok((described, existing))
 }
 
-fn is_published(index: &Index, id: EntityId) -> Result<bool, ApiError> {
-    match index.record(&DatasetName::Id(id)) {
-        Ok(_) => Ok(true),
-        Err(IndexError::NotFound(_) | IndexError::Withdrawn { .. }) => Ok(false),
-        Err(error) => Err(error.into()),
+/// Returns the IRI of a new dataset, and whether a published one has it. A withdrawn dataset keeps its
+/// own IRI, under which it can return from the trash.
+fn iri_of_new(index: &Index, draft: &Draft) -> Result<(String, bool), ApiError> {
+    let own = index.own();
+    let first = iri_for(draft, &own);
+    let mut iri = first.clone();
+    let mut number = 1;
+    loop {
+        match index.record(&DatasetName::Id(EntityId::of(&own, &iri))) {
+            Ok(_) => return Ok((iri, true)),
+            Err(IndexError::NotFound(_)) => return Ok((iri, false)),
+            Err(IndexError::Withdrawn { .. }) => number += 1,
+            Err(error) => return Err(error.into()),
+        }
+        iri = format!("{first}-{number}");
     }
 }
 

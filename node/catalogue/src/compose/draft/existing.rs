@@ -14,7 +14,6 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use dela_protocol::dcat::{Text, term};
 use dela_protocol::description::{Description, DescriptionError, Node, Object, Property, Triple};
-use dela_protocol::id::AgencyId;
 
 use super::read::{LoadedForm, read};
 use super::values::non_empty;
@@ -320,13 +319,8 @@ fn field_input(draft: &Draft, field: &str) -> (String, String, String) {
     (String::new(), field.to_owned(), typed)
 }
 
-/// Composes the description of a new dataset of `agency`.
-pub fn composed(
-    draft: &Draft,
-    issuer: &Issuer,
-    agency: &AgencyId,
-) -> Result<Description, EditError> {
-    let iri = super::iri_for(draft, agency);
+/// Composes the description of a new dataset.
+pub fn composed(draft: &Draft, issuer: &Issuer, iri: String) -> Result<Description, EditError> {
     let target = WriteTarget { iri, issuer: Some(issuer), ..WriteTarget::default() };
     let (triples, faults) = write_draft(draft, &target);
     if faults.is_empty() {

@@ -83,7 +83,7 @@ fn validation_errors(description: &Description) -> Vec<String> {
 }
 
 fn submit(form: &Draft) -> Result<Description, EditError> {
-    composed(form, &form_issuer(), &agency())
+    composed(form, &form_issuer(), iri_for(form, &agency()))
 }
 
 #[test]
@@ -148,7 +148,8 @@ fn a_known_publisher_need_not_be_typed_again() {
     let without_publisher =
         Draft { publisher_name: String::new(), publisher_type: String::new(), ..valid_form() };
 
-    let description = composed(&without_publisher, &issuer, &agency()).unwrap();
+    let description =
+        composed(&without_publisher, &issuer, iri_for(&without_publisher, &agency())).unwrap();
 
     assert_eq!(description, published);
 }

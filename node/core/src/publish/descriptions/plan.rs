@@ -13,7 +13,7 @@ use dela_protocol::api::{
 };
 use dela_protocol::dcat::{Text, term};
 use dela_protocol::description::Description;
-use dela_protocol::id::EntityId;
+use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::{RecordKind, Statement};
 
 use super::losses::reduced_entry;
@@ -42,6 +42,18 @@ impl PublishedEntries {
     pub(crate) fn datasets(&self) -> BTreeSet<EntityId> {
         let datasets = self.0.iter().filter(|(_, (kind, _))| *kind == RecordKind::Dataset);
         datasets.map(|(id, _)| *id).collect()
+    }
+
+    /// Leaves out the entries that are neither in `reading` nor `withdrawable`.
+    pub(crate) fn keep_concerned(
+        &mut self,
+        reading: &Reading,
+        withdrawable: &BTreeSet<EntityId>,
+        own: &AgencyId,
+    ) {
+        let described: BTreeSet<EntityId> =
+            reading.statements.iter().map(|entry| entry.entity(own)).collect();
+        self.0.retain(|id, _| withdrawable.contains(id) || described.contains(id));
     }
 
     /// Reads this agency's published entries. Its profile and notes are excluded, because catalogue

@@ -3,7 +3,7 @@
 //! Invariants:
 //! - A change is merged with the published description under the publishing lock.
 //! - Fields lift a restriction only by stating other access rights.
-//! - A file for a new dataset never replaces another dataset that has the same title.
+//! - A new dataset never replaces another dataset that has the same title.
 //! - Repeating a request with a file undoes no later edit.
 //! - The report lists every value that was removed.
 
@@ -240,7 +240,10 @@ impl Publisher {
 
         let before = self.blocking(move |this| this.published_entry(&id)).await?;
         let published = before.clone();
-        let resolved = self.blocking(move |this| Ok(this.apply_change(change, published)));
+        // A condition on its version shows that the request means the published entry.
+        let is_update = options.precondition.one_of.is_some();
+        let resolved =
+            self.blocking(move |this| Ok(this.apply_change(change, published, is_update)));
         let Resolved { kind, description, keeps_edit } = resolved.await??;
         let findings = check::description(kind, &description, options.check);
         if options.strict {
@@ -270,6 +273,9 @@ impl Publisher {
             self.description_warnings(id, &description, keeps_edit, findings, language);
         warnings.extend(validation);
 
+        if before.is_none() && !dry_run {
+            self.blocking(move |this| Ok(this.forget_imported(&id)?)).await?;
+        }
         let position = if let Some(mut edition_plan) = edition_plan {
             edition_plan.options.dry_run |= dry_run;
             let (report, position) = Box::pin(locked.commit(statement, id, edition_plan)).await?;
@@ -369,6 +375,7 @@ impl Publisher {
         &self,
         change: EntryChange,
         published: Option<(RecordKind, Description)>,
+        is_update: bool,
     ) -> Result<Resolved, CommitError> {
         if published.is_none() {
             self.ensure_not_handed_over(&change.entry_id(&self.index.own()))?;
@@ -386,7 +393,7 @@ impl Publisher {
             }
             (EntryChange::Patch(id, _), None) => return Err(PublishError::NoDataset(id).into()),
             (EntryChange::Fields(fields), Some((_, published))) => {
-                if self.collides_with_published(&fields, &published, is_repeated)? {
+                if !is_update && self.collides_with_published(&fields, &published, is_repeated)? {
                     return Err(CommitError::Taken { id: fields.id, title: title_of(&published) });
                 }
                 let merged = fields.merged(Some(&published))?;
@@ -406,7 +413,7 @@ impl Publisher {
         Ok(Resolved { kind: RecordKind::Dataset, description, keeps_edit })
     }
 
-    /// Returns whether a file for a new dataset only shares its title with a published one.
+    /// Returns whether a new dataset only shares its title with a published one.
     fn collides_with_published(
         &self,
         fields: &DatasetFields,
@@ -417,7 +424,10 @@ impl Publisher {
         if has_iri {
             return Ok(false);
         }
-        let Some(file) = fields.file else { return Ok(false) };
+        let Some(file) = fields.file else {
+            // Repeating a request changes nothing.
+            return Ok(fields.merged(Some(published))? != *published);
+        };
         let files = self.own_files.signed(&fields.id)?;
         // The same file with another description or licence corrects them.
         let is_correction =
