@@ -72,6 +72,7 @@ pub mod storage;
 mod transaction;
 mod twin;
 
+pub use community::campaigns::RunningCampaign;
 pub use community::notes::NoteError;
 pub use community::notes::NoteOutcome;
 #[doc(hidden)]

@@ -78,11 +78,10 @@ fn parse_time_of_day(text: &str) -> Option<u32> {
 }
 
 /// Sets the fields that a change gives. An empty query or time of day removes it.
-fn update_definition(job: &mut NewJob, change: JobChange) {
+fn update_definition(job: &mut NewJob, change: JobChange) -> Result<(), JobError> {
     let is_stated = |text: &String| !text.trim().is_empty();
-    // A client may send back the masked URL that it was shown, which must not replace the real one.
-    if let Some(from) = change.from.filter(|from| *from != masked(&job.from)) {
-        job.from = from;
+    if let Some(from) = change.from {
+        job.from = unmasked(&from, &job.from)?;
     }
     job.query = change.query.or(job.query.take()).filter(is_stated);
     job.every_minutes = change.every_minutes.or(job.every_minutes);
@@ -91,6 +90,7 @@ fn update_definition(job: &mut NewJob, change: JobChange) {
     let is_daily = job.every_minutes.is_none_or(|minutes| minutes.is_multiple_of(DAY_MINUTES));
     let previous_time = if is_daily { job.at.take() } else { None };
     job.at = change.at.or(previous_time).filter(is_stated);
+    Ok(())
 }
 
 impl JobEntry {
@@ -227,7 +227,7 @@ impl JobEntry {
     pub(super) fn apply(&mut self, change: JobChange, now: Timestamp) -> bool {
         let before = self.definition.clone();
         let is_paused = change.is_paused;
-        update_definition(&mut self.definition, change);
+        update_definition(&mut self.definition, change)?;
 
         let has_new_source =
             self.definition.from != before.from || self.definition.query != before.query;

@@ -193,12 +193,43 @@ fn is_parameter_named(pair: &str, ends: &[&str]) -> bool {
         .is_some_and(|(name, _)| ends.iter().any(|end| name.to_lowercase().ends_with(end)))
 }
 
+/// The text that is shown in place of a key.
+const MASK: &str = "…";
+
+/// Puts the keys of the `stored` URL back into an edited copy of its [`masked`] form.
+pub(super) fn unmasked(edited: &str, stored: &str) -> Result<String, JobError> {
+    let Some((place, query)) = edited.trim().split_once('?') else { return Ok(edited.to_owned()) };
+    let origin = |url: &str| url::Url::parse(url_of(url)).ok().map(|url| url.origin());
+    let is_same_server = origin(edited) == origin(stored);
+    let stored_query = stored.split_once('?').map_or("", |(_, query)| query);
+
+    let mut pairs = Vec::new();
+    for pair in query.split('&') {
+        // A browser's address bar writes the mask in percent-encoding.
+        let is_mask = |value: &str| value == MASK || value.eq_ignore_ascii_case("%E2%80%A6");
+        let Some((name, _)) = pair.split_once('=').filter(|(_, value)| is_mask(value)) else {
+            pairs.push(pair);
+            continue;
+        };
+        let has_name = |pair: &&str| pair.split_once('=').is_some_and(|(other, _)| other == name);
+        match stored_query.split('&').find(has_name) {
+            // A key is never sent to another server than the one that it was typed for.
+            Some(stored_pair) if is_same_server => pairs.push(stored_pair),
+            _ => {
+                let why = format!("the value of `{name}` is hidden; type it again for this address");
+                return Err(Reason::Source.because(why));
+            }
+        }
+    }
+    Ok(format!("{place}?{}", pairs.join("&")))
+}
+
 /// Hides the values of parameters that are named like keys.
 pub(super) fn masked(from: &str) -> String {
     const KEYS: [&str; 6] = ["key", "token", "secret", "sig", "signature", "auth"];
     let Some((place, query)) = from.split_once('?') else { return from.to_owned() };
     let pairs = query.split('&').map(|pair| match pair.split_once('=') {
-        Some((name, _)) if is_parameter_named(pair, &KEYS) => format!("{name}=…"),
+        Some((name, _)) if is_parameter_named(pair, &KEYS) => format!("{name}={MASK}"),
         _ => pair.to_owned(),
     });
     format!("{place}?{}", pairs.collect::<Vec<_>>().join("&"))

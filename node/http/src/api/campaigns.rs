@@ -1,6 +1,7 @@
 //! API endpoints for campaigns.
 
 use axum::Json;
+use dela_core::publish::RunningCampaign;
 use dela_protocol::api::{CampaignList, CampaignProgress, CampaignSummary, NewCampaign};
 use utoipa_axum::router::OpenApiRouter;
 use utoipa_axum::routes;
@@ -84,9 +85,11 @@ async fn announce(
     let language = parameters.language()?;
     parameters.finish()?;
     let id = app.specification(&new.specification).await?.id;
-    run_to_completion(async move { app.publisher.announce_campaign(id, new, language).await })
-        .await
-        .map(Json)
+    run_to_completion(async move {
+        app.publisher.announce_campaign(id, new, RunningCampaign::Replace, language).await
+    })
+    .await
+    .map(Json)
 }
 
 /// Withdraw a campaign

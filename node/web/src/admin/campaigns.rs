@@ -3,7 +3,7 @@
 use axum::Router;
 use axum::http::StatusCode;
 use axum::routing::{get, post};
-use dela_core::publish::PublishError;
+use dela_core::publish::{PublishError, RunningCampaign};
 use dela_core::query::Index;
 use dela_http::App;
 use dela_http::error::ApiError;
@@ -38,12 +38,14 @@ async fn form(app: App, signed: SignedIn) -> PageResult {
         campaign.deadline = existing.deadline;
         campaign.municipalities = existing.municipalities;
     }
-    Ok(signed.show(app, move |index, ui| page(index, ui, &campaign, None)).await)
+    Ok(signed.show(app, move |index, ui| page(index, ui, &id, &campaign, None)).await)
 }
 
+/// `edited` is the id of the campaign that the form changes, or empty for a new one.
 fn page(
     index: &Index,
     ui: &AdminUi<'_>,
+    edited: &str,
     entered: &NewCampaign,
     error: Option<&str>,
 ) -> Result<Html, ApiError> {
@@ -73,11 +75,13 @@ fn page(
                 @if campaign.agency == own_agency { li { (own_campaign(ui, campaign)) } }
             }
         }
-        h2 { (ui.text(msg::ANNOUNCE)) }
+        h2 { (ui.text(if edited.is_empty() { msg::ANNOUNCE } else { msg::EDIT })) }
         @if let Some(error) = error { p.error role="alert" { "⚠ " (error) } }
         @if let Some((chosen, _)) = chosen {
-            (ui.form(PATH, &[], &html! {
-                (fields.select(Input::new("specification", msg::SPECIFICATION, chosen).hint(msg::SPECIFICATION_HINT), &options))
+            (ui.form(PATH, &[("campaign", &edited)], &html! {
+                @if edited.is_empty() {
+                    (fields.select(Input::new("specification", msg::SPECIFICATION, chosen).hint(msg::SPECIFICATION_HINT), &options))
+                }
                 (fields.input(Input::new("title", msg::TITLE, &entered.title).required()))
                 (fields.textarea(Input::new("description", msg::WHY, &entered.description), 4))
                 (fields.input(Input::new("deadline", msg::DEADLINE, &entered.deadline).hint(msg::DEADLINE_HINT).required()))
@@ -113,13 +117,21 @@ async fn announce(app: App, Submitted { signed, fields }: Submitted) -> PageResu
     entered.deadline = text("deadline");
     entered.municipalities = fields.value("municipalities") == "yes";
 
+    // A campaign keeps its specification, which is a part of its identity.
+    let edited = text("campaign");
+    let mut running = RunningCampaign::Keep;
+    if !edited.is_empty() {
+        entered.specification = app.campaign(&edited).await?.specification;
+        running = RunningCampaign::Replace;
+    }
+
     let id = app.specification(&entered.specification).await?.id;
     let language = signed.language();
-    match app.publisher.announce_campaign(id, entered.clone(), language).await {
+    match app.publisher.announce_campaign(id, entered.clone(), running, language).await {
         Err(PublishError::Dataset { message, hint }) => {
             let rendering = signed.show(app, move |index, ui| {
                 let error = format!("{}: {message}; {hint}.", ui.text(msg::NOT_ANNOUNCED));
-                page(index, ui, &entered, Some(&error))
+                page(index, ui, &edited, &entered, Some(&error))
             });
             Ok(with_status(rendering.await, StatusCode::UNPROCESSABLE_ENTITY))
         }

@@ -17,17 +17,27 @@ use crate::publish::{PublishError, Publisher, refused};
 use crate::query::Index;
 use crate::query::statistics::months::Month;
 
+/// What an announcement does to the agency's campaign for the same specification.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum RunningCampaign {
+    /// The announcement is a change to it.
+    Replace,
+    /// It stays, and the announcement is refused.
+    Keep,
+}
+
 impl Publisher {
-    /// Announces a campaign, or replaces the agency's earlier one for the same specification.
+    /// Announces a campaign. An agency has at most one for each specification.
     pub async fn announce_campaign(
         &self,
         specification: EntityId,
         new: NewCampaign,
+        running: RunningCampaign,
         language: Language,
     ) -> Result<CampaignSummary, PublishError> {
         let locked = self.lock_for_publishing().await?;
         let prepared = self.blocking(move |Self { index, .. }| {
-            let body = validate_campaign(index, specification, &new, language)?;
+            let body = validate_campaign(index, specification, &new, running, language)?;
             let statement = body.statement();
             let mut summary = index.campaign_summary(&index.own(), body)?;
             summary.specification = specification.to_string();
@@ -81,6 +91,7 @@ fn validate_campaign(
     index: &Index,
     specification: EntityId,
     new: &NewCampaign,
+    running: RunningCampaign,
     language: Language,
 ) -> Result<CampaignBody, PublishError> {
     let fail = |swedish: [&str; 2], english: [&str; 2]| {
@@ -127,9 +138,16 @@ fn validate_campaign(
     let specification_id = specification.to_string();
     let mut own_campaigns = index.campaigns()?;
     own_campaigns.retain(|campaign| campaign.agency == own_agency);
+    let earlier = own_campaigns.iter().find(|campaign| campaign.specification == specification_id);
+    if earlier.is_some() && running == RunningCampaign::Keep {
+        return fail(
+            ["ni har redan en kampanj för den specifikationen", "ändra eller avpublicera den"],
+            ["the agency already has a campaign for that specification", "edit or withdraw it"],
+        );
+    }
+
     // A campaign from before a handover of the specification keeps its id.
-    if let Some(earlier) =
-        own_campaigns.iter().find(|campaign| campaign.specification == specification_id)
+    if let Some(earlier) = earlier
         && let Some(signed) = index.campaign_body(earlier)?
     {
         body.specification = signed.specification;
