@@ -20,6 +20,7 @@ use crate::codec::{self, CodecError};
 use crate::cose::{self, Domain};
 use crate::id::{AgencyId, Digest, EntityId, FederationId};
 use crate::limits::{REMOVAL_BYTES_MAX, REMOVAL_MESSAGE_BYTES_MAX, REMOVALS_PER_AGENCY_MAX};
+use crate::record::{Record, RecordKind};
 use crate::time::Timestamp;
 
 const VERSION: u8 = 1;
@@ -72,10 +73,21 @@ pub(super) struct SignedRetraction {
     pub(super) signed: Vec<u8>,
 }
 
+/// Returns the id under which an entry's description is retracted, or the reverse. It has every bit
+/// inverted, so no dataset has it, and a node that knows only retractions of files passes it on.
+pub fn complement(id: EntityId) -> EntityId {
+    EntityId::from_bytes(id.as_bytes().map(|byte| !byte))
+}
+
 impl Retraction {
     /// Describes the retraction of all files in the lists that were signed up to `through`.
     pub const fn of_dataset(dataset: EntityId, through: Timestamp) -> Self {
         Self { dataset, scope: Scope::Dataset, through, stated_at: through }
+    }
+
+    /// Describes the retraction of an entry's descriptions that were signed up to `through`.
+    pub fn of_entry(entry: EntityId, through: Timestamp) -> Self {
+        Self::of_dataset(complement(entry), through)
     }
 
     /// Describes the retraction of the editions of a file that were issued up to `through`.
@@ -182,6 +194,12 @@ impl RemovalSet {
     pub fn retracts_list(&self, dataset: EntityId, signed_at: Timestamp) -> bool {
         let found = self.retraction(&(dataset, Scope::Dataset));
         found.is_some_and(|retraction| signed_at <= retraction.through)
+    }
+
+    /// Returns whether a record is the description of an entry that has been withdrawn since.
+    pub fn retracts_entry(&self, record: &Record) -> bool {
+        record.kind() != RecordKind::Withdrawal
+            && self.retracts_list(complement(record.entity()), record.issued_at())
     }
 
     /// Adds retractions by this node's own agency, to be signed later. None weakens an earlier one.

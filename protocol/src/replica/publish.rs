@@ -162,7 +162,7 @@ impl<S: Store> Replica<S> {
     ) -> Result<(), PublishError<S::Error>> {
         let added_records = u64::try_from(statements.len()).unwrap_or(u64::MAX);
         let records = catalogue.record_count().saturating_add(added_records);
-        let records_max = self.records_max(&catalogue.id());
+        let records_max = self.records_max(catalogue);
         if records > records_max {
             return Err(PublishError::TooMany { records, records_max });
         }

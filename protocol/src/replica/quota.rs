@@ -210,7 +210,7 @@ impl<S: Store> Replica<S> {
         if self.is_short_of_room {
             return Some((Quota::Disk, NEVER));
         }
-        if let Some(quota) = exceeded_size_quota(claimed, self.records_max(&agency)) {
+        if let Some(quota) = exceeded_size_quota(claimed, self.records_max(catalogue)) {
             return Some((quota, NEVER));
         }
 
@@ -229,21 +229,28 @@ impl<S: Store> Replica<S> {
     /// Returns whether an agency's claimed head exceeds its quota, so that its records are not
     /// expected.
     pub(super) fn exceeds_size_quota(&self, catalogue: &Catalogue) -> bool {
-        let records_max = self.records_max(&catalogue.id());
+        let records_max = self.records_max(catalogue);
         let claimed = catalogue.claimed.as_ref();
         claimed.is_some_and(|claimed| exceeded_size_quota(claimed, records_max).is_some())
     }
 
-    /// Returns an agency's quota of records, which includes withdrawals.
-    pub(super) fn records_max(&self, agency: &AgencyId) -> u64 {
-        let member = self.federation().member(agency);
-        member.map_or(RECORDS_PER_AGENCY_MAX, |member| member.records_max)
+    /// Returns the most records that an agency's next head may have, including withdrawals. An agency
+    /// whose quota was lowered below its held head cannot add records, but can replace and withdraw them.
+    pub(super) fn records_max(&self, catalogue: &Catalogue) -> u64 {
+        let member = self.federation().member(&catalogue.id());
+        let quota = member.map_or(RECORDS_PER_AGENCY_MAX, |member| member.records_max);
+        quota.max(catalogue.head.as_ref().map_or(0, record_count))
     }
+}
+
+fn record_count(head: &Head) -> u64 {
+    let commitment = head.commitment();
+    commitment.live_count.saturating_add(commitment.withdrawal_count)
 }
 
 fn exceeded_size_quota(head: &Head, records_max: u64) -> Option<Quota> {
     let commitment = head.commitment();
-    let offered = commitment.live_count.saturating_add(commitment.withdrawal_count);
+    let offered = record_count(head);
     if offered > records_max {
         Some(Quota::Records { offered, records_max })
     } else if commitment.bytes > BYTES_PER_AGENCY_MAX {

@@ -29,6 +29,7 @@ use super::Driver;
 use crate::membership::moving::former::LeftFederation;
 use crate::publish::storage::removal::superseding;
 use crate::tasks::Backoff;
+use dela_protocol::removal::retraction::complement;
 use dela_protocol::replica::Replica;
 use dela_protocol::time::Timestamp;
 
@@ -233,14 +234,22 @@ impl Driver {
         let previous_revision = core::mem::replace(&mut self.eraser.announced, revision);
         let mut datasets = self.reader.removals().take_narrowed();
         // A new list can arrive, and be erased, before the statement that exempts it.
-        for (agency, _) in &datasets {
-            self.refetch_dropped_records(*agency)?;
+        for (agency, id) in &mut datasets {
+            if self.reader.newest_of(agency, &complement(*id))?.is_some() {
+                *id = complement(*id);
+            } else {
+                self.refetch_dropped_records(*agency)?;
+            }
         }
 
         for agency in self.reader.removals().changed_since(previous_revision) {
             for covered in self.covered_records_of(&agency)? {
                 datasets.push((agency, covered.remaining.dataset));
                 self.reader.removals().mark(agency, covered.exposure);
+            }
+            if let Some(set) = self.reader.removals().of(&agency) {
+                let entries = self.reader.retracted_entries(&set)?;
+                datasets.extend(entries.iter().map(|record| (agency, record.entity())));
             }
         }
         self.log_entry_changes(&datasets)

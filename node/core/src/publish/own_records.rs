@@ -301,7 +301,9 @@ impl Restored {
         let mut statements = Vec::new();
         for record in &self.backup.records {
             let stored = store.newest_of(&agency, &record.entity())?;
-            let is_missing = if !self.is_signed_here() {
+            let is_missing = if store.is_retracted(record) {
+                false
+            } else if !self.is_signed_here() {
                 // Positions in different federations cannot be compared.
                 stored.is_none()
             } else if stored.is_none() && is_erased(record) {

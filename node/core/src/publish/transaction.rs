@@ -15,6 +15,7 @@ use dela_protocol::edition::Editions;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::listing::{Attachment, ListingBody as _, MarkBatch};
 use dela_protocol::record::{Position, RecordKind, Statement};
+use dela_protocol::removal::retraction::Retraction;
 use tokio::sync::OwnedMutexGuard;
 
 use super::descriptions::plan::{ImportPlan, ImportScope, PublishedEntries, Withdraw, is_marked};
@@ -169,7 +170,8 @@ impl PublishGuard {
     /// Signs statements, together with those that must accompany them. The caller updates the states.
     pub(super) async fn sign(&self, statements: Vec<Statement>) -> Result<Published, PublishError> {
         let prepared = self.blocking(move |this| PreparedPublication::new(this, statements));
-        let PreparedPublication { statements, lists, may_change_links } = prepared.await?;
+        let PreparedPublication { statements, lists, retractions, returning, may_change_links } =
+            prepared.await?;
 
         let sent =
             request(&self.publisher.commands, |reply| Command::Publish { statements, reply });
@@ -180,6 +182,10 @@ impl PublishGuard {
             self.publisher.index.record_own_write()?;
         }
 
+        if !retractions.is_empty() || !returning.is_empty() {
+            self.blocking(move |this| this.follow_entries(&retractions, &returning)).await?;
+            self.publisher.save_removals().await?;
+        }
         self.retract_lists(lists).await?;
         if may_change_links {
             self.publisher.index.links().refresh();
@@ -244,6 +250,10 @@ fn effect_on_files(
 struct PreparedPublication {
     statements: Vec<Statement>,
     lists: ReplacedLists,
+    /// The retractions of the entries that it withdraws.
+    retractions: Vec<Retraction>,
+    /// The retracted entries that it publishes again.
+    returning: Vec<EntityId>,
     /// Whether the description of a dataset with files, or of an entry that holds links, changes.
     may_change_links: bool,
 }
@@ -286,7 +296,9 @@ impl PreparedPublication {
 
         let listed = statements.iter().filter_map(|statement| Editions::dataset_of(&statement.iri));
         let lists = own_files.replaced_lists(listed)?;
-        Ok(Self { statements, lists, may_change_links })
+        let retractions = publisher.entry_retractions(&statements)?;
+        let returning = publisher.returning_entries(&statements);
+        Ok(Self { statements, lists, retractions, returning, may_change_links })
     }
 }
 

@@ -1,4 +1,4 @@
-//! A view of the store without the entries that the operator has hidden.
+//! A view of the store without the entries that the operator has hidden, or their agency has retracted.
 //!
 //! Invariant: the query layer and the search indexer read records only through this view, so hidden
 //! entries appear in no response, feed or export.
@@ -39,7 +39,10 @@ impl VisibleReader {
     /// Returns the newest record about an entity, which may be a withdrawal, or `None` if the
     /// entity is hidden.
     pub(super) fn newest(&self, entity: &EntityId) -> Result<Option<Record>, StoreError> {
-        if self.hidden.hides(entity) { Ok(None) } else { self.reader.newest(entity) }
+        if self.hidden.hides(entity) {
+            return Ok(None);
+        }
+        Ok(self.reader.newest(entity)?.filter(|record| !self.reader.is_retracted(record)))
     }
 
     /// Returns the newest records about these entities, skipping unknown and hidden ones.
@@ -56,8 +59,11 @@ impl VisibleReader {
         agency: &AgencyId,
     ) -> impl Iterator<Item = Result<Record, StoreError>> {
         let hidden = self.hidden.clone();
+        let removals = self.reader.removals().of(agency);
         let is_shown = move |record: &Result<Record, StoreError>| {
-            record.as_ref().map_or(true, |record| !hidden.hides(&record.entity()))
+            let Ok(record) = record else { return true };
+            let is_retracted = removals.as_ref().is_some_and(|set| set.retracts_entry(record));
+            !is_retracted && !hidden.hides(&record.entity())
         };
         self.reader.records(agency).filter(is_shown)
     }

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use dela_protocol::edition::Editions;
 use dela_protocol::id::EntityId;
 use dela_protocol::record::{Record, RecordKind};
+use dela_protocol::removal::retraction::complement;
 use dela_protocol::removal::{Exposure, RemovalSet};
 use dela_protocol::table_schema::FileSchemas;
 use dela_protocol::time::Timestamp;
@@ -42,6 +43,22 @@ impl Reader {
         datasets.extend(set.retractions().map(|retraction| retraction.dataset));
         let covered = datasets.iter().map(|dataset| self.covered_records_of_dataset(set, dataset));
         covered.filter_map(Result::transpose).collect()
+    }
+
+    /// Returns the live records of the entries that `set` retracts.
+    pub fn retracted_entries(&self, set: &RemovalSet) -> Result<Vec<Record>, StoreError> {
+        let agency = set.agency().id();
+        let mut records = Vec::new();
+        for retraction in set.retractions().filter(|retraction| retraction.name().is_none()) {
+            let record = self.newest_of(&agency, &complement(retraction.dataset))?;
+            records.extend(record.filter(|record| set.retracts_entry(record)));
+        }
+        Ok(records)
+    }
+
+    /// Returns whether a record describes an entry whose withdrawal is known only from a retraction.
+    pub fn is_retracted(&self, record: &Record) -> bool {
+        self.removals().of(&record.agency()).is_some_and(|set| set.retracts_entry(record))
     }
 
     /// Returns whether a live record has cells of a removed edition.

@@ -32,6 +32,7 @@ use crate::publish::{CommitError, Precondition, PublishError, PublishGuard, Publ
 use crate::query::DatasetName;
 
 mod choice;
+mod entries;
 pub(crate) mod former;
 mod paused_links;
 mod settle;

@@ -65,7 +65,8 @@ impl Publisher {
 }
 
 impl Publisher {
-    /// Returns the lists of files without the removed editions, and their calendars. Reads the disk.
+    /// Returns the lists of files without the removed editions, their calendars, and the withdrawals of
+    /// retracted entries. Reads the disk.
     fn statements_after_removals(&self) -> Result<Vec<Statement>, PublishError> {
         let Some(set) = self.own_files.own_removals() else { return Ok(Vec::new()) };
         let mut affected_datasets = self.index.reader().covered_records(&set)?;
@@ -89,6 +90,11 @@ impl Publisher {
                     .extend(self.calendars_after_removal(&signed_list.files, &affected.remaining)?);
             }
             statements.push(without_files(&affected.remaining));
+        }
+
+        for record in self.index.reader().retracted_entries(&set)? {
+            let iri = record.iri().ok().flatten();
+            statements.extend(iri.map(|iri| Statement::withdraw(&iri, "")));
         }
         Ok(statements)
     }
