@@ -16,8 +16,9 @@ use crate::output::{Output, clean};
 pub(crate) struct ResumeArgs {
     /// Only confirm that no other node runs with the agency's keys
     ///
-    /// A restored or copied node publishes and removes nothing once a peer has seen a second node
-    /// with its identity. Stop that node for good first.
+    /// A node whose data folder was copied or moved publishes and removes nothing until then. Nor
+    /// does a restored one, once a peer has seen a second node with its identity. Stop the other
+    /// node for good first.
     #[arg(long, conflicts_with = "accept_loss")]
     only_node: bool,
     /// Only stop waiting for the members that `dela status` names as not having answered

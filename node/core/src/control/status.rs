@@ -16,9 +16,9 @@ use dela_protocol::time::Timestamp;
 use crate::telemetry::Counts;
 
 /// The message of the identity alert while a restored or copied node waits for a person.
-pub(crate) const HELD_FOR_TWIN: &str = "this node was restored or copied, and a peer has seen a \
-    second node with its identity, so it publishes and removes nothing until a person confirms \
-    with `dela resume --only-node` that the other is gone";
+pub(crate) const HELD_FOR_TWIN: &str = "this node's data folder is a copy, and a second node may \
+    have its identity, so it publishes and removes nothing until a person confirms with `dela resume \
+    --only-node` that the other is gone";
 
 /// A snapshot of the driver's state.
 #[derive(Debug, Clone)]

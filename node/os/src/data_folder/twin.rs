@@ -1,14 +1,13 @@
-//! Whether a data folder is the original or a copy, which decides what its node does when a peer
-//! reports a twin: a second node with the same identity.
+//! Whether a data folder is the original, which decides whether its node may sign.
 //!
-//! A twin is only a peer's claim, so it must not stop an ordinary node. But a folder that was restored
-//! or copied may really have one, and everything that it signs would also apply to the original.
+//! Everything that a second node with the same identity, a twin, signs also applies to the original.
+//! A folder that was copied may well have one, even if that is switched off. A restored one probably
+//! replaces the original.
 //!
 //! Invariants:
-//! - Only a person ends a hold. It outlasts restarts and the twin itself, which may only be
-//!   switched off for a while.
-//! - A restored or copied node that has heard of a twin signs nothing until a person confirms it. A
-//!   peer's claim stops no other node.
+//! - A copied node signs nothing until a person confirms it. Nor does a restored one that has heard
+//!   of a twin. A twin is only a peer's claim, so it stops no other node.
+//! - Only a person ends a hold. It outlasts restarts and the twin itself.
 
 use std::os::unix::fs::MetadataExt as _;
 use std::path::Path;
@@ -33,9 +32,9 @@ const ANCHOR: &str = "inception.cose";
 pub enum Provenance {
     /// It was created here, or a person has confirmed that it is the agency's only node.
     Original,
-    /// It was restored or copied.
+    /// It was restored, or has returned to a snapshot.
     Copy,
-    /// It was restored or copied, and has heard of a twin since. Its node signs nothing.
+    /// It was copied, or it was restored and has heard of a twin since. Its node signs nothing.
     Held,
 }
 
@@ -55,8 +54,8 @@ impl Provenance {
             return Ok(if is_restored { Self::Copy } else { Self::Original });
         };
 
-        let is_copied = record.provenance == Self::Original && record.location != location(data)?;
-        Ok(if is_copied { Self::Copy } else { record.provenance })
+        let is_copied = record.location != location(data)?;
+        Ok(if is_copied { Self::Held } else { record.provenance })
     }
 
     /// Stores this as the provenance of a data folder at its current location.

@@ -39,7 +39,7 @@ pub(crate) fn find(data: &Path, say: Localiser) -> Option<Problem> {
     Some(Problem::new(KIND, TOKENS, disabled_tokens(&flag, say)?, remedy))
 }
 
-/// Returns the problem of a restored or copied node that has heard of a twin.
+/// Returns the problem of a node that may have a twin, and signs nothing.
 pub(crate) fn twin(say: Localiser) -> Problem {
     let [cause, remedy] = describe_twin(say.0);
     Problem::new(KIND, TWIN, cause, remedy).urgent()
@@ -49,10 +49,10 @@ pub(crate) fn twin(say: Localiser) -> Problem {
 pub fn describe_twin(language: Language) -> [String; 2] {
     let say = Localiser(language);
     let cause = say.of(
-        "Den här webbplatsen är återställd eller kopierad, och en annan med samma identitet har \
-         setts i nätverket. Inget publiceras eller raderas här, eftersom det skulle gälla båda.",
-        "This node was restored or copied, and another with the same identity has been seen in the \
-         federation. Nothing is published or removed here, because it would apply to both.",
+        "Webbplatsens datamapp är en kopia, och en annan webbplats kan ha samma identitet. Inget \
+         publiceras eller raderas här, eftersom det skulle gälla båda.",
+        "This node's data folder is a copy, and another node may have the same identity. Nothing is \
+         published or removed here, because it would apply to both.",
     );
     let remedy = say.of(
         "Stäng av den ena för gott. Om det är den här som ska fortsätta, bekräfta det. Kommandot \
