@@ -611,6 +611,7 @@ fn initial_status(
     network: &Network,
     opening: &StartupPublication,
 ) -> Result<DriverStatus, StoreError> {
+    let data = reader.removals().data_folder();
     Ok(DriverStatus {
         cut_off: Vec::new(),
         throttled: std::collections::BTreeMap::new(),
@@ -628,6 +629,9 @@ fn initial_status(
         arrival: opening.arrival(),
         troubles: Vec::new(),
         is_out_of_step: false,
+        withholds_files: went_back::WentBack::read(data)
+            .map_err(|error| StoreError::io(data, error))?
+            .withholds_files,
         is_member: replica.belongs(),
         catalogues: 0,
         last_change: reader.last_change()?,

@@ -358,6 +358,19 @@ impl RemovalSet {
         Ok(())
     }
 
+    /// Adds the statements of another set of the same agency that this node has stored.
+    pub fn absorb(&mut self, mut other: Self, is_own: bool) {
+        self.rekey(&other.agency, is_own);
+        other.rekey(&self.agency, is_own);
+        for (key, entry) in other.entries {
+            if self.entries.get(&key).is_none_or(|stored| stored.removal <= entry.removal) {
+                self.entries.insert(key, entry);
+            }
+        }
+        self.evict();
+        self.absorb_retractions(other.retractions.into_values());
+    }
+
     /// Like [`Self::merge`], for a bundle of either kind.
     #[doc(hidden)]
     pub fn merge_kind(

@@ -367,6 +367,7 @@ pub struct Replica<S> {
 
 /// The state of the agency for which this node publishes.
 #[derive(Debug)]
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 struct Own {
     signer: Signer,
     gate: Gate,
@@ -381,6 +382,8 @@ struct Own {
     is_key_used_up: bool,
     /// Whether the gate must stay closed, because another node may be using the agency's keys.
     is_paused: bool,
+    /// Whether every other member had answered when the gate last opened.
+    has_heard_all_members: bool,
 }
 
 impl Own {
@@ -394,6 +397,7 @@ impl Own {
             has_doubtful_records: false,
             is_key_used_up: false,
             is_paused: false,
+            has_heard_all_members: false,
         }
     }
 }

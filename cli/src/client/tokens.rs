@@ -64,6 +64,11 @@ impl Client {
         self.call(Method::POST, &["resume"], &[])
     }
 
+    /// `POST /api/v1/resume?dry_run`: lists what waits.
+    pub(crate) fn preview_resume(&self) -> ApiResult<Resumed> {
+        self.call(Method::POST, &["resume"], &[("dry_run", "true")])
+    }
+
     /// `POST /api/v1/resume/only-node`: confirms that no other node has the agency's keys.
     pub(crate) fn confirm_only_node(&self) -> ApiResult<Resumed> {
         self.call(Method::POST, &["resume", "only-node"], &[])

@@ -2,6 +2,7 @@
 
 use clap::Args;
 
+use super::federation::confirm::ConfirmArgs;
 use crate::args::{Global, TokenArgs};
 use crate::client::Client;
 use crate::error::Error;
@@ -10,7 +11,8 @@ use crate::output::{Output, clean};
 /// Let the node continue after a restore or a return to a snapshot
 ///
 /// A node that has gone back in time runs no job, source, link check or automatic vote, because
-/// staff may have changed them since. `dela doctor` lists what to check first. Named tokens stay
+/// staff may have changed them since. It may also withhold its files, which this command then lists.
+/// `dela doctor` says what to check first. Named tokens stay
 /// disabled until you run `dela token enable`. Requires a token with the govern role.
 #[derive(Debug, Args)]
 pub(crate) struct ResumeArgs {
@@ -29,6 +31,8 @@ pub(crate) struct ResumeArgs {
     #[arg(long)]
     accept_loss: bool,
     #[command(flatten)]
+    confirm: ConfirmArgs,
+    #[command(flatten)]
     token: TokenArgs,
 }
 
@@ -44,6 +48,7 @@ impl ResumeArgs {
             return accept_loss(&client, output);
         }
 
+        self.show_withheld_files(&client, output)?;
         let answer = client.resume()?;
         let resumed = &answer.value;
         let is_waiting = !resumed.silent_members.is_empty();
@@ -65,6 +70,21 @@ impl ResumeArgs {
             output.suggest("run `dela token enable NAME` or `dela token revoke NAME` for each");
         }
         Ok(())
+    }
+
+    /// Lists the files that would become public, and at a terminal asks whether they may.
+    fn show_withheld_files(&self, client: &Client, output: &mut Output) -> Result<(), Error> {
+        let withheld = client.preview_resume()?.value.withheld;
+        if withheld.is_empty() {
+            return Ok(());
+        }
+
+        output.say("these files become public; remove any that were taken down after the backup:");
+        for dataset in &withheld {
+            let files = dataset.files.join(", ");
+            output.say(&clean(&format!("  {} {}: {files}", dataset.id.short(), dataset.title)));
+        }
+        self.confirm.ask(&["serve these files again"], output)
     }
 }
 

@@ -51,6 +51,7 @@ mod rollback;
 mod snapshot;
 pub mod startup_publish;
 mod twin;
+mod withheld_files;
 
 /// The longest time between two status snapshots. Changes in traffic counters alone do not trigger
 /// an earlier one.
@@ -140,6 +141,7 @@ pub struct Driver {
     disk: Disk,
     eraser: erasure::Eraser,
     agencies_checked: Option<agency_changes::LastCheck>,
+    withholds_files: bool,
     listed: listing_changes::ListedState,
     failures: failures::DriverFailures,
     /// Since when a recovery has had all that the peers serve, without being complete.
@@ -199,6 +201,7 @@ impl Driver {
             disk,
             eraser: erasure::Eraser::new(),
             agencies_checked: None,
+            withholds_files: true,
             listed: listing_changes::ListedState::default(),
             failures: failures::DriverFailures::default(),
             recovery_stalled_since: None,
@@ -255,6 +258,7 @@ impl Driver {
         // The HTTP server starts with this first status, so that no invitation lacks an address.
         self.network.wait_for_addresses().await;
         self.follow_answer_wait()?;
+        self.read_withholding()?;
         self.send_status()?;
         self.check_agencies()?;
 
@@ -331,6 +335,7 @@ impl Driver {
     /// Does the work that neither a command nor a network event triggers, and schedules its next run.
     fn run_periodic_checks(&mut self) -> Result<(), StoreError> {
         self.check_removals()?;
+        self.release_files_if_known()?;
         self.check_agencies()?;
         if !self.replica.is_paused() {
             self.recover_without_erased_records()?;
@@ -416,6 +421,7 @@ impl Driver {
         match command {
             Command::Turn { reply } => {
                 self.release_if_confirmed()?;
+                self.release_files_if_known()?;
                 self.save_removals()?;
                 reply.send(()).ok();
                 Ok(())

@@ -355,7 +355,7 @@ impl Jobs {
         self.update(id, |entry| {
             let is_resumed = change.is_paused == Some(false);
             let before = entry.definition.clone();
-            let cancels_run = entry.apply(change, now());
+            let cancels_run = entry.apply(change, now())?;
             if entry.definition != before {
                 Source::parse(&entry.definition, &self.0.access)?;
             }

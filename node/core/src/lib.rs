@@ -3,6 +3,7 @@
 //! Imports between the subsystems run one way; ARCHITECTURE.md lists the order.
 
 pub mod basis;
+pub mod carry_over;
 pub mod combined;
 pub mod config;
 pub mod control;

@@ -110,7 +110,7 @@ pub use review::contracts::ContractTerm;
 pub use review::held::{Answers, Question};
 pub use review::held::{HeldEdition, PendingEdition, UnreviewedChange};
 pub use review::verdict::Verdict;
-pub(crate) use state::DatasetState;
+pub(crate) use state::{DatasetState, carry_over as carry_over_states};
 pub use state::import::import_old_stores;
 pub use storage::removal::{Disposal, RemovalRequest};
 pub use storage::trash::{RecoverRequest, TrashError};

@@ -85,6 +85,7 @@ pub mod statistics;
 pub mod upload_names;
 mod versioned_cache;
 mod visible;
+mod withheld;
 
 pub use agencies::{AgencyRequest, Overview, Profile};
 pub(crate) use agencies::{decoded, description, profile_in};

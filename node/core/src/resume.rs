@@ -10,12 +10,24 @@ use dela_protocol::api::Resumed;
 
 use crate::reports::health::HealthReporter;
 
-/// Lets the node's jobs, sources, link checks and automatic votes continue, and clears the flag.
-/// Writes to the disk.
+/// Returns what [`resume`] would do. Reads the disk.
+pub fn preview(services: &HealthReporter<'_>) -> io::Result<Resumed> {
+    let mut resumed = Resumed::default();
+    let Some(data) = services.folder.path() else { return Ok(resumed) };
+    let flag = WentBack::read(data)?;
+
+    resumed.had_gone_back = flag.since.is_some();
+    resumed.disabled_tokens.extend(flag.disabled_tokens);
+    resumed.silent_members = services.index.silent_members().map_or_default(|silent| silent.names);
+    resumed.withheld = services.index.withheld_files().map_err(io::Error::other)?;
+    Ok(resumed)
+}
+
+/// Lets the node's jobs, sources, link checks and automatic votes continue, and clears the flag. Its
+/// files are served after [`Publisher::take_turn`](crate::publish::Publisher::take_turn). Writes to the disk.
 pub fn resume(services: &HealthReporter<'_>) -> io::Result<Resumed> {
     let Some(data) = services.folder.path() else { return Ok(Resumed::default()) };
-    let flag = WentBack::read(data)?;
-    let mut resumed = Resumed::default();
+    let resumed = preview(services)?;
     if let Some(jobs) = services.jobs {
         jobs.stop_waiting().map_err(io::Error::other)?;
     }
@@ -27,10 +39,6 @@ pub fn resume(services: &HealthReporter<'_>) -> io::Result<Resumed> {
     if let Some(council) = services.council {
         council.look_for_expected();
     }
-
-    resumed.had_gone_back = flag.since.is_some();
-    resumed.disabled_tokens.extend(flag.disabled_tokens);
-    resumed.silent_members = services.index.silent_members().map_or_default(|silent| silent.names);
     Ok(resumed)
 }
 

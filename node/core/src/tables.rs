@@ -208,6 +208,7 @@ impl Tables {
     }
 
     fn ensure_served(&self, view: &DatasetView) -> Result<(), TableError> {
+        self.index.ensure_not_withheld(&view.summary.agency)?;
         ensure_served(&self.index, &view.summary.agency)
             .map_err(|reason| TableError::NotServed(reason.to_string()))
     }

@@ -80,7 +80,7 @@ impl<P> Journal<P> {
         self.state.is_damaged = is_damaged;
     }
 
-    /// Adds the stores of an earlier release to the state. This is the only change besides [`apply`].
+    /// Adds the stores of an earlier release, or of a replaced data folder, to the state. This is the only change besides [`apply`].
     pub fn import<E>(&mut self, add: impl FnOnce(&mut State) -> Result<(), E>) -> Result<(), E> {
         let before = self.state.clone();
         add(&mut self.state)?;

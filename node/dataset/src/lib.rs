@@ -11,6 +11,7 @@
 //!   editions. Otherwise it moves to the trash.
 
 mod apply;
+mod carry_over;
 mod effect;
 mod event;
 mod feeds;

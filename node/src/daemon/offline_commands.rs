@@ -167,11 +167,12 @@ pub(super) fn went_back(config: &Config) -> Result<String, CommandError> {
         other => other,
     })?;
     data_folder::went_back::set(&config.data, None).map_err(file_error(&config.data))?;
+    data_folder::went_back::withhold_files(&config.data, true).map_err(file_error(&config.data))?;
     // A machine that was started from a snapshot may run beside the original.
     if Provenance::read(&config.data).map_err(file_error(&config.data))? == Provenance::Original {
         Provenance::Copy.write(&config.data).map_err(file_error(&config.data))?;
     }
-    Ok("jobs and sources now wait, and named tokens are disabled\nstart the node, and run `dela \
+    Ok("files, jobs and sources now wait, and named tokens are disabled\nstart the node, and run `dela \
         doctor` to see what to check\nif the node has run since the snapshot, a job may already have \
         published: see `dela job log`\n"
         .to_owned())

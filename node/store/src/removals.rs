@@ -121,6 +121,23 @@ impl Removals {
         Ok(with_retractions.or(removals))
     }
 
+    /// Adds the removals in the data folder `from` to those in `to`. No node may run on either. Returns
+    /// whether all those of the agency `own` were intact.
+    pub fn carry_over(from: &Path, to: &Path, own: &AgencyId) -> io::Result<bool> {
+        let target =
+            Self { folder: to.join(FOLDER), state: Mutex::new(load_state(&to.join(FOLDER))?) };
+        let source = load_state(&from.join(FOLDER))?;
+        for (id, StoredSet { set, .. }) in source.sets {
+            target
+                .change(set.agency(), |stored| stored.absorb(RemovalSet::clone(&set), id == *own));
+        }
+        target.save()?;
+
+        let is_damaged =
+            |suffix| damage::is_set_aside(&from.join(FOLDER).join(format!("{own}{suffix}")));
+        Ok(!is_damaged("") && !is_damaged(RETRACTIONS))
+    }
+
     /// Returns the data folder.
     pub fn data_folder(&self) -> &Path {
         atomic_file::folder_of(&self.folder)

@@ -233,6 +233,7 @@ impl Member {
 /// Returns the driver's status before its first step.
 fn status(replica: &Replica<SledStore>, network: &Network) -> DriverStatus {
     DriverStatus {
+        withholds_files: false,
         root: replica.root(),
         node: network.node_id(),
         addresses: Vec::new(),

@@ -152,6 +152,9 @@ pub struct Resumed {
     #[serde(skip_serializing_if = "Vec::is_empty", default)]
     #[doc(hidden)]
     pub silent_members: Vec<String>,
+    /// The files that were withheld, and are now served.
+    #[serde(skip_serializing_if = "Vec::is_empty", default)]
+    pub withheld: Vec<super::DatasetFiles>,
 }
 
 /// A newly created token.

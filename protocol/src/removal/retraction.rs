@@ -272,7 +272,15 @@ impl RemovalSet {
         }
 
         self.rekey(&agency, is_own);
-        for entry in verified {
+        self.absorb_retractions(verified);
+        Ok(())
+    }
+
+    pub(super) fn absorb_retractions(
+        &mut self,
+        entries: impl IntoIterator<Item = SignedRetraction>,
+    ) {
+        for entry in entries {
             let key = entry.retraction.key();
             // The signed bytes break a tie, so that all nodes keep the same retraction.
             let is_preferred = self.retractions.get(&key).is_none_or(|stored| {
@@ -285,7 +293,6 @@ impl RemovalSet {
         }
 
         self.evict_retractions();
-        Ok(())
     }
 
     /// Drops the oldest retractions beyond the limit. Those of personal data go last, but leave

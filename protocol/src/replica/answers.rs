@@ -73,16 +73,30 @@ impl<S: Store> Replica<S> {
             return true;
         }
 
+        let answers = if self.council.is_open() {
+            own.gate.answered.len()
+        } else {
+            self.other_members().intersection(&own.gate.answered_members).count()
+        };
+        answers >= RECOVERY_ANSWERS_MIN || self.have_all_members_answered()
+    }
+
+    pub(super) fn have_all_members_answered(&self) -> bool {
+        let Some(own) = &self.own else { return false };
         let other_members = self.other_members();
         if self.council.is_open() {
-            return own.gate.answered.len() >= other_members.len().min(RECOVERY_ANSWERS_MIN);
+            return own.gate.answered.len() >= other_members.len();
         }
 
-        let member_answers = other_members.intersection(&own.gate.answered_members).count();
         // A node that has lost the council's acts does not know all members yet.
         let knows_all_members = other_members.is_empty() || self.has_current_acts();
-        let have_all_answered = knows_all_members && member_answers == other_members.len();
-        member_answers >= RECOVERY_ANSWERS_MIN || have_all_answered
+        knows_all_members && other_members.is_subset(&own.gate.answered_members)
+    }
+
+    /// Returns whether the gate is open, and every other member had answered when it opened. No member
+    /// then has a later state of the agency's catalogue.
+    pub fn has_heard_all_members(&self) -> bool {
+        self.own.as_ref().is_some_and(|own| own.gate.is_open() && own.has_heard_all_members)
     }
 
     fn silent_members(&self) -> BTreeSet<AgencyId> {

@@ -669,10 +669,12 @@ impl<S: Store> Replica<S> {
     }
 
     fn replace_gate(&mut self, gate: Gate) -> Gate {
-        match &mut self.own {
-            Some(own) => core::mem::replace(&mut own.gate, gate),
-            None => gate,
+        let have_all_answered = self.have_all_members_answered();
+        let Some(own) = &mut self.own else { return gate };
+        if !own.gate.is_open() {
+            own.has_heard_all_members = own.gate.has_answer() && have_all_answered;
         }
+        core::mem::replace(&mut own.gate, gate)
     }
 
     /// Starts a new epoch, well beyond every position that may have been used.

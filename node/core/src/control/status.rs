@@ -49,6 +49,8 @@ pub struct DriverStatus {
     pub is_out_of_step: bool,
     /// The state of the agency's records from a former federation.
     pub arrival: Arrival,
+    /// Whether the agency's files are not served, because the node may lack some of their removals.
+    pub withholds_files: bool,
     /// Whether the agency is a member, or the federation is open.
     pub is_member: bool,
     /// The state of the federation's council.

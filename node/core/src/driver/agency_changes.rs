@@ -47,6 +47,12 @@ impl Driver {
         self.check_dropped_listers()
     }
 
+    pub(super) fn check_own_agency(&mut self) -> Result<(), StoreError> {
+        let is_first_check = false;
+        let own_agency = self.replica.own_agency();
+        own_agency.map_or(Ok(()), |agency| self.check_agency(agency, is_first_check))
+    }
+
     /// Returns the agencies whose records have changed since a check, or else all of them.
     fn agencies_to_check(
         &self,
@@ -67,9 +73,11 @@ impl Driver {
 
     fn check_agency(&mut self, agency: AgencyId, is_first_check: bool) -> Result<(), StoreError> {
         let name = self.agency_name(&agency)?;
-        let is_served = self.replica.own_agency() == Some(agency)
-            || ensure_served_under(&self.council, &self.policy, &agency).is_ok();
-        self.listed.cache.set_departed(agency, !is_served);
+        let is_own = self.replica.own_agency() == Some(agency);
+        let has_departed =
+            !is_own && ensure_served_under(&self.council, &self.policy, &agency).is_err();
+        self.listed.cache.set_departed(agency, has_departed);
+        let is_served = if is_own { !self.withholds_files } else { !has_departed };
 
         let marks = self.listed.cache.of(&self.reader, &agency)?;
         let former_marks =

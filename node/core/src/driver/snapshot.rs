@@ -127,6 +127,7 @@ impl Driver {
             withheld: self.replica.withheld(),
             recovery,
             arrival: self.startup.arrival(),
+            withholds_files: self.withholds_files,
             is_member: self.replica.belongs(),
             council: Arc::clone(&self.council),
             applications: Arc::clone(&self.applications),

@@ -60,12 +60,13 @@ pub fn is_served(index: &Index, agency: &AgencyId) -> bool {
 /// Returns the files of a dataset that may be served, with their editions. Reads the store.
 ///
 /// Returns `None` if that is not known, because the agency's catalogue has not arrived or cannot be
-/// read. A copy is then neither served nor deleted.
+/// read, or its files are withheld after a restore. A copy is then neither served nor deleted.
 pub fn servable_editions(index: &Index, named: DatasetRef) -> Option<Vec<DataFile>> {
     let DatasetRef { agency, dataset } = &named;
     if !is_served(index, agency) {
         return Some(Vec::new());
     }
+    index.ensure_not_withheld(agency).ok()?;
     index.whole_catalogue(agency).ok()?;
     let files = index.public_files(agency, dataset).ok()?;
     if files.is_empty() {

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::rhythm::{Rhythm, is_next_year};
 use super::series::Series;
-use super::source::masked;
+use super::source::unmasked;
 use super::target::{DatasetFiles, SourceState, Target};
 use super::{JobError, Reason};
 use crate::fetch::backoff::{self, RunResult};
@@ -224,7 +224,7 @@ impl JobEntry {
     }
 
     /// Applies a change, and returns whether a current run is no longer wanted.
-    pub(super) fn apply(&mut self, change: JobChange, now: Timestamp) -> bool {
+    pub(super) fn apply(&mut self, change: JobChange, now: Timestamp) -> Result<bool, JobError> {
         let before = self.definition.clone();
         let is_paused = change.is_paused;
         update_definition(&mut self.definition, change)?;
@@ -248,7 +248,7 @@ impl JobEntry {
         if is_paused == Some(true) {
             self.requests = 0;
         }
-        has_new_source || is_paused.is_some()
+        Ok(has_new_source || is_paused.is_some())
     }
 
     /// Logs a run, and schedules the next.

@@ -199,7 +199,11 @@ const MASK: &str = "…";
 /// Puts the keys of the `stored` URL back into an edited copy of its [`masked`] form.
 pub(super) fn unmasked(edited: &str, stored: &str) -> Result<String, JobError> {
     let Some((place, query)) = edited.trim().split_once('?') else { return Ok(edited.to_owned()) };
-    let origin = |url: &str| url::Url::parse(url_of(url)).ok().map(|url| url.origin());
+    // The scheme and the authority, which end at the third slash.
+    let origin = |url: &str| {
+        let place = url_of(url).split('?').next().unwrap_or_default();
+        place.split('/').take(3).collect::<Vec<_>>().join("/").to_lowercase()
+    };
     let is_same_server = origin(edited) == origin(stored);
     let stored_query = stored.split_once('?').map_or("", |(_, query)| query);
 
@@ -216,7 +220,8 @@ pub(super) fn unmasked(edited: &str, stored: &str) -> Result<String, JobError> {
             // A key is never sent to another server than the one that it was typed for.
             Some(stored_pair) if is_same_server => pairs.push(stored_pair),
             _ => {
-                let why = format!("the value of `{name}` is hidden; type it again for this address");
+                let why =
+                    format!("the value of `{name}` is hidden; type it again for this address");
                 return Err(Reason::Source.because(why));
             }
         }
@@ -287,4 +292,20 @@ fn last_path_segment(source: &str) -> &str {
     let without_query = source.split('?').next().unwrap_or_default();
     let path = without_query.trim_end_matches('/').trim_end_matches("/items");
     path.rsplit(['/', ':']).next().unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_edited_url_keeps_its_hidden_key_only_for_the_same_server() {
+        let stored = "https://api.example/v1?year=2025&apikey=secret";
+        let edit = |from: &str, to: &str| unmasked(&masked(stored).replace(from, to), stored);
+
+        assert_eq!(edit("2025", "2026").unwrap(), "https://api.example/v1?year=2026&apikey=secret");
+        assert_eq!(edit("v1", "v2").unwrap(), "https://api.example/v2?year=2025&apikey=secret");
+        assert_eq!(edit("…", "new").unwrap(), "https://api.example/v1?year=2025&apikey=new");
+        assert!(edit("api.example", "other.example").is_err());
+    }
 }

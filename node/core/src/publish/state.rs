@@ -22,7 +22,7 @@ mod transact;
 
 pub(in crate::publish) use cleanup::link_privately;
 pub(in crate::publish) use list::list_files;
-pub(crate) use store::{DatasetState, StateStore, peek};
+pub(crate) use store::{DatasetState, StateStore, carry_over, peek};
 pub(crate) use transact::Change;
 
 impl From<Refusal> for PublishError {

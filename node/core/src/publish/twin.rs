@@ -15,7 +15,11 @@ impl Publisher {
         };
         self.blocking(confirm).await?;
 
-        // The driver reads the confirmation before it answers.
+        self.take_turn().await
+    }
+
+    /// Waits until the driver has read a person's decisions from the data folder.
+    pub async fn take_turn(&self) -> Result<(), PublishError> {
         self.save_removals().await
     }
 }

@@ -317,8 +317,10 @@ impl Index {
         };
         let federation = self.live_federation();
         let standing = federation.member(agency).map(|member| &member.standing);
-        if *agency != self.own() && matches!(standing, Some(Standing::Revoked { .. })) {
-            // A revoked agency's files are not served, and so neither are their first rows.
+        let is_revoked =
+            *agency != self.own() && matches!(standing, Some(Standing::Revoked { .. }));
+        if is_revoked || self.withholds_files_of(agency) {
+            // The files are not served, and so neither are their first rows.
             for edition in editions.files.iter_mut().flat_map(|file| &mut file.editions) {
                 for table in &mut edition.tables {
                     table.first_rows.clear();

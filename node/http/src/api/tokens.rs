@@ -6,7 +6,7 @@ use axum::http::{HeaderMap, StatusCode};
 use dela_catalogue::language::Language;
 use dela_core::identity::actor::Actor;
 use dela_core::query::DatasetName;
-use dela_core::resume::{accept_loss, resume as resume_node};
+use dela_core::resume::{accept_loss, preview, resume as resume_node};
 use dela_os::clock::now;
 use dela_protocol::api::{
     CurrentToken, Deed, Extended, MadeToken, NamedToken, NewToken, Resumed, Role, SessionList,
@@ -268,8 +268,8 @@ pub(crate) async fn enable(
 
 /// Continue after a restore or a return to a snapshot
 ///
-/// Lets the jobs, sources, link checks and automatic votes continue that wait because the node has
-/// gone back in time. The problem `restore-went-back` says what to check first.
+/// Serves the files, and lets the jobs, sources, link checks and automatic votes continue, that wait
+/// because the node has gone back in time. The problem `restore-went-back` says what to check first.
 #[utoipa::path(
     post,
     path = "/api/v1/resume",
@@ -278,7 +278,9 @@ pub(crate) async fn enable(
     security(("token" = ["govern"])),
     params(("accept_loss" = Option<bool>, Query,
         description = "Only end the wait for the members in the problem `restore-silent-members`. \
-            The changes that only they have may be lost.")),
+            The changes that only they have may be lost."),
+        ("dry_run" = Option<bool>, Query,
+            description = "Only list what waits, with the files that would become public")),
     responses(
         (status = 200, body = Resumed, description = "The result"),
         (status = 503, description = "`accept_loss` was given, but no peer has answered"),
@@ -286,7 +288,12 @@ pub(crate) async fn enable(
 )]
 pub(crate) async fn resume(app: App, mut parameters: Parameters) -> ApiResult<Json<Resumed>> {
     let accepts_loss = parameters.flag("accept_loss")?;
+    let is_dry_run = parameters.flag("dry_run")?;
     parameters.finish()?;
+    if is_dry_run {
+        let list = move || preview(&app.reporter()).map_err(|error| ApiError::internal(&error));
+        return blocking(list).await.map(Json);
+    }
     if accepts_loss {
         let hint = "wait for a peer; if all other nodes are gone for good, start once with `delad \
                     --reset-catalogue`";
@@ -297,8 +304,11 @@ pub(crate) async fn resume(app: App, mut parameters: Parameters) -> ApiResult<Js
         return blocking(accept).await.map(Json);
     }
 
+    let publisher = app.publisher.clone();
     let resume = move || resume_node(&app.reporter()).map_err(|error| ApiError::internal(&error));
-    blocking(resume).await.map(Json)
+    let resumed = blocking(resume).await?;
+    publisher.take_turn().await?;
+    Ok(Json(resumed))
 }
 
 /// Confirm that this is the agency's only node

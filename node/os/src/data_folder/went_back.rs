@@ -2,7 +2,7 @@
 //!
 //! Staff may since have paused a job or revoked a token. So everything that acts on its own waits
 //! until a person releases it or clears the flag, and each named token stays disabled until it is
-//! enabled by name.
+//! enabled by name. They may also have taken files down, so those can be withheld.
 //!
 //! Invariant: if the flag cannot be read, everything waits.
 
@@ -45,6 +45,9 @@ pub struct WentBack {
     /// Whether peers have returned records that a thief of a retired key could have signed.
     #[serde(default)]
     pub is_signed_by_retired_key: bool,
+    /// Whether the agency's files are not served, because the node may lack some of their removals.
+    #[serde(default)]
+    pub withholds_files: bool,
 }
 
 impl WentBack {
@@ -115,6 +118,11 @@ pub fn set(data: &Path, restored_to: Option<Timestamp>) -> io::Result<bool> {
     })
 }
 
+/// Stops or resumes the serving of the agency's files.
+pub fn withhold_files(data: &Path, withholds: bool) -> io::Result<()> {
+    change(data, |flag| flag.withholds_files = withholds).map(drop)
+}
+
 /// Records that a retired key signed what peers have returned. This holds nothing more back.
 pub fn note_retired_key(data: &Path) -> io::Result<()> {
     let noted = change(data, |flag| {
@@ -161,6 +169,7 @@ pub fn clear(data: &Path) -> io::Result<()> {
         flag.restored_to = None;
         flag.waiting.clear();
         flag.is_signed_by_retired_key = false;
+        flag.withholds_files = false;
     });
     cleared.map(drop)
 }

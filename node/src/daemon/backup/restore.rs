@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 
 use clap::Args;
 use dela_catalogue::language::Language;
+use dela_core::carry_over::carry_over;
 use dela_core::config::Config;
 use dela_core::identity;
 use dela_core::identity::Identity;
@@ -40,6 +41,9 @@ use crate::node::rehearsal;
 ///
 /// Jobs, sources, link checks and automatic votes wait until you run `dela resume`, and named tokens are
 /// disabled, because staff may have changed them since the backup.
+///
+/// The agency's files are served again when all other members have answered, or after `dela resume`.
+/// With --replace they are served at once, because the node keeps its removals, rules and hidden entries.
 ///
 /// If a part of the backup is damaged, the rest is restored, and the exit code is 1.
 #[derive(Debug, Default, Args)]
@@ -117,6 +121,12 @@ fn prepare_draft(
     let findings = sink.inspection.finish(integrity)?;
 
     let ready_for_start = || {
+        let knows_takedowns =
+            args.replace && carry_over(data, &draft.path, &findings.label.agency)?;
+        // Nothing has changed before a move, and nobody else can reach a rehearsal.
+        if !knows_takedowns && !args.resume && !args.rehearsal {
+            went_back::withhold_files(&draft.path, true)?;
+        }
         let gone_back_notice = mark_gone_back(&draft.path, &findings.label, args.resume)?;
         let mut text = record_restore(&draft.path, &findings)?;
         if args.rehearsal {

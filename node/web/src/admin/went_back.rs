@@ -22,6 +22,12 @@ const NOTHING_WAITS: Words = words("Ingenting väntar.", "Nothing is waiting.");
 const SEE_JOBS: Words = words("Kontrollera hämtningarna", "Check the jobs");
 const SEE_SOURCES: Words = words("Kontrollera källorna", "Check the sources");
 const SEE_TOKENS: Words = words("Aktivera eller ta bort nycklar", "Enable or revoke tokens");
+const WITHHELD: Words = words(
+    "De här filerna blir offentliga när webbplatsen fortsätter. Ta först bort dem som har \
+     avpublicerats eller raderats efter säkerhetskopian.",
+    "These files become public when the node continues. First remove those that were withdrawn or \
+     deleted after the backup.",
+);
 const CONTINUE: Words = words("Låt webbplatsen fortsätta", "Let the node continue");
 const ACCEPT_LOSS: Words = words("Fortsätt utan dem", "Continue without them");
 
@@ -34,6 +40,8 @@ pub(super) async fn page(app: App, signed: SignedIn) -> Response {
         let [cause, remedy] = describe(&went_back, ui.language());
         let silence = describe_silence(&index, ui.language());
         let is_held_for_twin = index.live().borrow().is_held_for_twin();
+
+        let withheld = index.withheld_files()?;
 
         let link = |path, label| html! { a href=(ui.path(path)) { (ui.text(label)) } };
         let main = html! {
@@ -48,6 +56,14 @@ pub(super) async fn page(app: App, signed: SignedIn) -> Response {
             @if went_back.since.is_some() {
                 p { (cause) }
                 p { (before_commands(&remedy)) "." }
+                @if !withheld.is_empty() {
+                    p { (ui.text(WITHHELD)) }
+                    ul { @for dataset in &withheld { li {
+                        @let id = dataset.id.to_string();
+                        a href=(ui.path_with(super::files::PATH, [("dataset", id.as_str())])) { (dataset.title) }
+                        ": " (dataset.files.join(", "))
+                    } } }
+                }
                 p.actions { (link(jobs::PATH, SEE_JOBS)) (link(sources::PATH, SEE_SOURCES)) }
                 (ui.form(PATH, &[], &html! { p { button.button { (ui.text(CONTINUE)) } } }))
             } @else if silence.is_none() && !is_held_for_twin {
@@ -62,6 +78,7 @@ pub(super) async fn page(app: App, signed: SignedIn) -> Response {
 
 pub(super) async fn resume(app: App, Submitted { signed, fields }: Submitted) -> PageResult {
     let accepts_loss = fields.value("accept_loss") == "yes";
+    let publisher = app.publisher.clone();
     run_blocking(move || {
         if accepts_loss {
             // The node may have restarted since the page was shown, which then shows its new state.
@@ -70,5 +87,6 @@ pub(super) async fn resume(app: App, Submitted { signed, fields }: Submitted) ->
         resume::resume(&app.reporter()).map_err(|error| ApiError::internal(&error))
     })
     .await?;
+    publisher.take_turn().await?;
     redirect(signed.language(), PATH, [])
 }

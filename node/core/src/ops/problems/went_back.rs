@@ -157,6 +157,15 @@ pub fn describe(flag: &WentBack, language: Language) -> [String; 2] {
         ));
     }
 
+    if flag.withholds_files {
+        cause.push(say.of(
+            "Era filer visas inte förrän alla andra medlemmar har svarat, eller någon har gått \
+             igenom listan över dem och låtit webbplatsen fortsätta.",
+            "Your files are not served until all other members have answered, or somebody has \
+             checked the list of them and let the node continue.",
+        ));
+    }
+
     let jobs = flag.count(JOBS);
     let sources = flag.count(SOURCES);
     let kinds = [

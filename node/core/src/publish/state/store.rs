@@ -120,6 +120,36 @@ pub(crate) fn peek(data: &Path, dataset: &str) -> Result<DatasetState, StateFile
     Ok(DatasetState(Arc::new(journal)))
 }
 
+/// Adds the rules and restrictions in the states of the data folder `from` to those in `to`. No node may
+/// run on either. Returns whether all could be read.
+pub(crate) fn carry_over(from: &Path, to: &Path) -> io::Result<bool> {
+    let mut is_whole = true;
+    for path in list_folder(&from.join(data_folder::DATASETS))? {
+        let name = path.file_name().unwrap_or_default();
+        if name.to_string_lossy().parse::<EntityId>().is_err() {
+            is_whole &= !name.to_string_lossy().ends_with(damage::DAMAGED);
+            continue;
+        }
+        let Ok(later) = JOURNAL.peek(&path) else {
+            is_whole = false;
+            continue;
+        };
+
+        let target = to.join(data_folder::DATASETS).join(name);
+        let mut journal =
+            JOURNAL.read(&target)?.present().unwrap_or_else(|| Journal::new(State::default()));
+        let before = journal.state().clone();
+        journal.import(|state| {
+            state.carry_over(later.state());
+            Ok::<_, io::Error>(())
+        })?;
+        if *journal.state() != before {
+            JOURNAL.write(&target, &journal)?;
+        }
+    }
+    Ok(is_whole)
+}
+
 impl StateStore {
     pub(crate) fn new(data: &Path) -> Self {
         Self { folder: data.join(data_folder::DATASETS), memory: Arc::default() }
