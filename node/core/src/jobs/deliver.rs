@@ -191,10 +191,11 @@ impl Jobs {
         let delivered = target.delivered_fetch(file);
         let baseline = self.baseline(target, attempt, delivered.as_ref()).await?;
         let validators = baseline.validators(now()).cloned();
-        let Some(fetched) = self.fetch_target(target, attempt, validators).await? else {
+        let Some(mut fetched) = self.fetch_target(target, attempt, validators).await? else {
             target.source.confirm(now());
             return Ok(JobOutcome::Unchanged);
         };
+        fetched.received = self.0.publisher.without_authors(fetched.received).await?;
 
         let mut fetch = Fetch {
             file: fetched.received.file,

@@ -3,7 +3,7 @@
 
 use std::ffi::OsString;
 use std::fs::{self, File};
-use std::io::{self, Write};
+use std::io::{self, Read as _, Write};
 use std::process::ExitCode;
 
 use dela_files::{Draft, Files, Received};
@@ -13,6 +13,9 @@ use dela_tables::redaction::{may_name_authors, without_authors};
 use super::allowance::Allowance;
 use super::contents::{run_worker, serve_owned};
 use super::{ReadError, Sandbox, on_thread};
+
+/// The length of the signature by which a workbook is recognised.
+const SIGNATURE_BYTES: u64 = 4;
 
 fn write_without_authors(file: &[u8], to: &mut dyn Write) -> io::Result<()> {
     to.write_all(&without_authors(file)?.unwrap_or_default())
@@ -31,16 +34,16 @@ pub fn serve_author_removal(mut arguments: impl Iterator<Item = OsString>) -> Ex
 impl Sandbox {
     /// Returns a workbook without the names of its authors, or `None` if it has none that can be removed.
     #[doc(hidden)]
-    pub async fn remove_authors(
-        &self,
-        workbook: &Received,
-        name: &str,
-    ) -> Result<Option<Received>, ReadError> {
-        if !may_name_authors(name) {
-            return Ok(None);
-        }
+    pub async fn remove_authors(&self, workbook: &Received) -> Result<Option<Received>, ReadError> {
         let not_started = ReadError::NotStarted;
         let path = workbook.draft.path().to_owned();
+        let file = File::open(&path).map_err(not_started)?;
+        let mut start = Vec::new();
+        (&file).take(SIGNATURE_BYTES).read_to_end(&mut start).map_err(not_started)?;
+        if !may_name_authors(&start) {
+            return Ok(None);
+        }
+
         let allowance =
             Allowance::of(&File::open(&path).map_err(not_started)?).map_err(not_started)?;
         let _turn = self.turns.wait(allowance).await.ok_or(ReadError::Stopped)?;

@@ -144,7 +144,7 @@ pub(super) async fn send(app: App, request: Request) -> PageResult {
     };
 
     let (dataset, placement) = destination(&app, target, &name, language).await?;
-    let without_authors = app.publisher.readers().remove_authors(&received, &name).await;
+    let without_authors = app.publisher.readers().remove_authors(&received).await;
     let without_authors = without_authors.map_err(PublishError::from)?;
     let arrival =
         Arrival { media_type, has_lost_authors: without_authors.is_some(), ..Arrival::default() };

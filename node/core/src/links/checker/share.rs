@@ -39,6 +39,7 @@ pub(super) async fn share(
     now: Timestamp,
 ) -> Result<CheckOutcome, CommitError> {
     let FetchedFile { received, media_type, validators, joined } = fetched;
+    let received = publisher.without_authors(received).await?;
     let DeclaredLink { dataset, file_name: link_name, address, .. } = entry.wanted.clone();
     let linked_file = publisher.linked_file(dataset, &link_name, Some(received.file)).await?;
 

@@ -303,6 +303,34 @@ struct HoldStatus {
 }
 
 impl Publisher {
+    /// Returns a file without the authors of its workbooks. Repeating that changes nothing, so a job or a
+    /// link does it at once, and compares the result with its earlier deliveries.
+    pub(crate) async fn without_authors(
+        &self,
+        received: Received,
+    ) -> Result<Received, PublishError> {
+        Ok(self.readers.remove_authors(&received).await?.unwrap_or(received))
+    }
+
+    /// Returns new bytes as they are to be read. A closed period is an edition that has been public, and
+    /// is recognised by its hash.
+    async fn submitted_bytes(
+        &self,
+        received: Received,
+        dataset: Option<EntityId>,
+    ) -> Result<Received, PublishError> {
+        let Some(cleaned) = self.readers.remove_authors(&received).await? else {
+            return Ok(received);
+        };
+        let Some(dataset) = dataset else { return Ok(cleaned) };
+
+        let hash = received.file;
+        let is_closed_period = self
+            .blocking(move |this| Ok(this.own_files.state(dataset)?.closed_period(hash).is_some()))
+            .await?;
+        Ok(if is_closed_period { received } else { cleaned })
+    }
+
     /// Reads a file, redacts it, and lists its findings.
     #[doc(hidden)]
     pub async fn prepare(
@@ -319,6 +347,7 @@ impl Publisher {
         let mut is_submitted = matches!(source, EditionSource::New(_));
         let file = match source {
             EditionSource::New(received) => {
+                let received = Box::pin(self.submitted_bytes(received, *dataset)).await?;
                 Box::pin(self.read_submitted(received, &options)).await?
             }
             EditionSource::Current => {
