@@ -210,6 +210,25 @@ impl<'a> Items<'a> {
     }
 }
 
+/// Returns every text in a body of any kind, including byte strings that are text.
+pub(crate) fn texts(body: &[u8]) -> Vec<String> {
+    use serde_cbor::Value;
+
+    let mut texts = Vec::new();
+    let mut values = Vec::from_iter(serde_cbor::from_slice::<Value>(body));
+    while let Some(value) = values.pop() {
+        #[expect(clippy::wildcard_enum_match_arm, reason = "the library hides a variant")]
+        match value {
+            Value::Text(text) => texts.push(text),
+            Value::Bytes(bytes) => texts.extend(String::from_utf8(bytes)),
+            Value::Array(items) => values.extend(items),
+            Value::Map(entries) => values.extend(entries.into_iter().flat_map(<[_; 2]>::from)),
+            _ => {}
+        }
+    }
+    texts
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

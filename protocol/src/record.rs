@@ -485,3 +485,8 @@ impl Statement {
         EntityId::of(agency, &self.iri)
     }
 }
+
+/// Returns every text in the body of a record of any kind.
+pub fn texts_in(body: &[u8]) -> Vec<String> {
+    crate::codec::texts(body)
+}

@@ -39,7 +39,7 @@ use tokio::task::JoinError;
 
 use self::descriptions::plan::ImportPlan;
 use self::descriptions::shares::SourceEntities;
-use self::descriptions::{identity_numbers, losses, messages};
+use self::descriptions::{losses, messages};
 use self::editions::file_warnings;
 use crate::control::command::{Command, PublishRefused};
 use crate::erased::Erased;
@@ -48,7 +48,7 @@ use crate::files::uploads::{UploadError, Uploads};
 use crate::publish::storage::own_files::OwnFiles;
 use crate::query::{DatasetName, Index, IndexError};
 use crate::sandbox::{ReadError, Sandbox};
-use crate::tasks::{self, Tasks, spawn_blocking};
+use crate::tasks::{self, Tasks};
 
 #[doc(hidden)]
 pub mod backup_receipt;
@@ -110,8 +110,8 @@ pub use review::contracts::ContractTerm;
 pub use review::held::{Answers, Question};
 pub use review::held::{HeldEdition, PendingEdition, UnreviewedChange};
 pub use review::verdict::Verdict;
-pub(crate) use state::{DatasetState, carry_over as carry_over_states};
 pub use state::import::import_old_stores;
+pub(crate) use state::{DatasetState, carry_over as carry_over_states};
 pub use storage::removal::{Disposal, RemovalRequest};
 pub use storage::trash::{RecoverRequest, TrashError};
 pub(crate) use transaction::{PublishGuard, takes_away};
@@ -464,7 +464,7 @@ impl Publisher {
         }
 
         let left = self.entries_managed_by_sources().await?;
-        let scope = ImportScope { left, withdraw, hold_new: false, uploads };
+        let scope = ImportScope { left, withdraw, hold_new: false, uploads, language };
         let input = Arc::clone(&reading);
         let (published, imported) = self
             .blocking(move |this| {
@@ -473,14 +473,8 @@ impl Publisher {
                 Ok((Arc::new(published), imported))
             })
             .await?;
-        let mut planned =
-            locked.plan(published, Arc::clone(&reading), scope, request.dry_run).await?;
+        let mut planned = locked.plan(published, reading, scope, request.dry_run).await?;
 
-        // This only adds warnings, so it runs on another core while the records are signed.
-        let identity_warnings =
-            spawn_blocking(move || identity_numbers::warnings(&reading.statements, language));
-
-        let plan_warning_count = planned.report.warnings.len();
         self.prepend_import_warnings(&mut planned, request).await?;
         request.check_shrink(&mut planned)?;
 
@@ -492,13 +486,7 @@ impl Publisher {
                 stored => stored?,
             }
         }
-        let mut outcome = locked.carry_out(planned).await?;
-
-        // The other warnings were put first, so the plan's own are still the last.
-        let position = outcome.base.warnings.len() - plan_warning_count;
-        let identity_warnings = identity_warnings.await.map_err(|_| PublishError::Stopped)?;
-        outcome.base.warnings.splice(position..position, identity_warnings);
-        Ok(outcome)
+        locked.carry_out(planned).await
     }
 
     /// Returns the entries that an import leaves unchanged.
@@ -647,6 +635,7 @@ impl Publisher {
             withdraw: Withdraw::Missing,
             hold_new: false,
             uploads: UploadPolicy::Withdraw,
+            language: Language::English,
         };
         let mut planned = locked.plan(published, Arc::default(), scope, dry_run).await?;
         let request = ImportRequest { dry_run, ..ImportRequest::default() };

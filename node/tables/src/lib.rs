@@ -96,7 +96,8 @@ pub use model::role::Role;
 pub use model::table::{HeadRow, Hidden, Table};
 pub use model::value::{Value, ValueType};
 pub use privacy::{
-    Finding, PrivacyReport, check_privacy, findings, has_identity_number, mask_identity_numbers,
+    Finding, PrivacyReport, check_privacy, findings, has_identity_number, identity_numbers,
+    mask_identity_numbers,
 };
 pub use query::{
     BETWEEN, Batch, Comparison, Cursor, Filter, GroupBy, Page, Period, Query, Request, RowSet,

@@ -17,6 +17,7 @@ mod label;
 mod legal_ids;
 mod lines;
 mod markup;
+mod pdf;
 mod report;
 mod sheet;
 mod single_pass;
@@ -184,6 +185,16 @@ fn add_findings_missed_by_schema(
     log.add_numbers(&Place::default(), hits.collect(), None);
 }
 
+/// Returns the identity numbers in a text, except the bare digits in a URL, which mostly name a page.
+pub fn identity_numbers(text: &str) -> Vec<u64> {
+    if !candidates(text).any(|candidate| candidate.is_valid()) {
+        return Vec::new();
+    }
+    let mut tally = Tally::default();
+    tally.add(text, Field::default(), 0);
+    tally.finish().into_iter().filter(|hit| !hit.is_in_url).map(|hit| hit.number).collect()
+}
+
 /// Returns whether a text, such as a description or a name, has a personal identity number.
 ///
 /// ```
@@ -200,7 +211,7 @@ pub fn has_identity_number(text: &str) -> bool {
 }
 
 /// Returns every valid identity number in a text, including those that are valid by chance.
-pub(crate) fn identity_numbers(text: &str) -> impl Iterator<Item = u64> {
+pub(crate) fn valid_numbers(text: &str) -> impl Iterator<Item = u64> {
     candidates(text).filter(identity_number::Candidate::is_valid).map(|candidate| candidate.number)
 }
 

@@ -175,6 +175,8 @@ pub enum Fault {
     Taken,
     /// The fields together exceed the size limit of a description.
     TooMuch,
+    /// The description contains a personal identity number.
+    IdentityNumber,
 }
 
 impl FieldFault {

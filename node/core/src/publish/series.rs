@@ -231,6 +231,11 @@ impl<'a> SeriesFinder<'a> {
         all
     }
 
+    /// Returns the parts of the multi-file table that has a file.
+    pub fn table_of(&self, name: &str) -> Option<Series> {
+        self.groups.table_of(name).map(|table| self.series(&table.files))
+    }
+
     /// Returns the sets of files that share a table or a folder, or that resemble each other.
     fn related(&self) -> Vec<Vec<String>> {
         let mut related: Vec<Vec<String>> = self.groups.tables().map(|table| table.files).collect();

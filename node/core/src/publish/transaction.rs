@@ -18,6 +18,7 @@ use dela_protocol::record::{Position, RecordKind, Statement};
 use dela_protocol::removal::retraction::Retraction;
 use tokio::sync::OwnedMutexGuard;
 
+use super::descriptions::identity_numbers;
 use super::descriptions::plan::{ImportPlan, ImportScope, PublishedEntries, Withdraw, is_marked};
 use super::editions::schemas;
 use super::listing::MarkChanges;
@@ -264,6 +265,7 @@ impl PreparedPublication {
     fn new(publisher: &Publisher, mut statements: Vec<Statement>) -> Result<Self, PublishError> {
         let own = publisher.index.own();
         let own_files = &publisher.own_files;
+        identity_numbers::refuse(&statements, &publisher.index)?;
         if statements.iter().all(|statement| statement.kind != MarkBatch::KIND) {
             statements = publisher.with_marks(statements, MarkChanges::default())?;
         }

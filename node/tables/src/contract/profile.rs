@@ -424,7 +424,7 @@ fn hash_privacy_findings(tables: &[TableFile], findings: &[Finding]) -> Option<B
         let cells = scan.named(key).ok()?;
         let seed = hash(0, key);
         cells.each(0..cells.len(), |_, text| {
-            for number in privacy::identity_numbers(text) {
+            for number in privacy::valid_numbers(text) {
                 if hashes.len() <= ACCEPTED_FINDINGS_MAX {
                     hashes.insert(hash(seed, number.to_le_bytes()));
                 }

@@ -78,7 +78,7 @@ impl Sieve {
 pub(crate) struct Hit {
     pub(crate) number: u64,
     pub(crate) position: usize,
-    /// Whether it is part of a URL and has no label. Such digits mostly name a picture or a page.
+    /// Whether it is part of a URL, with neither a label nor a dash. Such digits mostly name a picture or a page.
     pub(crate) is_in_url: bool,
 }
 
@@ -208,7 +208,9 @@ impl<'a> Tally<'a> {
         let is_valid = candidate.is_valid();
         let label =
             if is_valid { Label::before(before).or_else(|| self.label(field.name)) } else { None };
-        let is_in_url = label != Some(Label::Person) && ends_inside_url(before);
+        let is_evident =
+            label == Some(Label::Person) || candidate.spelling == Spelling::Distinctive;
+        let is_in_url = !is_evident && ends_inside_url(before);
         // The second pass warns of these, so they must not be recorded as judged.
         if is_in_url && let Some(record) = &mut self.record {
             record.has_number_in_url |= is_valid && candidate.spelling != Spelling::Short;

@@ -19,8 +19,8 @@ use crate::read::zip::{UnpackBudget, Zip, place};
 use crate::read::{Hint, is_markup, may_be_table, read, text};
 use crate::text::sentence::beginning;
 
-/// The signatures of images and PDF, whose first bytes can pass for text.
-const OPAQUE: [&[u8]; 5] = [b"%PDF-", b"\x89PNG", b"\xff\xd8\xff", b"GIF87a", b"GIF89a"];
+/// The signatures of images, whose first bytes can pass for text.
+const OPAQUE: [&[u8]; 4] = [b"\x89PNG", b"\xff\xd8\xff", b"GIF87a", b"GIF89a"];
 
 /// The signatures of text formats that encode some of their content.
 const ENCODED: [&str; 5] = ["{\\rtf", "%!PS", "MIME-Version:", "Received:", "-----BEGIN "];
@@ -140,6 +140,7 @@ impl<'a> Walk<'a> {
             [b'P', b'K', 3, 4, ..] | [b'P', b'K', 5, 6, ..] => Some(Self::search_zip),
             [0x1f, 0x8b, ..] => Some(Self::search_gzip),
             [0xd0, 0xcf, 0x11, 0xe0, ..] => Some(Self::search_compound_file),
+            [b'%', b'P', b'D', b'F', b'-', ..] => Some(Self::search_pdf),
             _ if tar::is_tar(bytes) => Some(Self::search_tar),
             _ if is_parquet(bytes) => {
                 return self.search_parquet(&bytes.into(), part);
@@ -173,6 +174,37 @@ impl<'a> Walk<'a> {
                 }
                 None => self.search_unknown_format(bytes, part),
             },
+        }
+    }
+
+    fn search_pdf(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
+        let content = match super::pdf::read(bytes) {
+            Ok(content) => content,
+            Err(gap) => {
+                self.search_binary_strings(bytes, part);
+                return self.log.add_gap(&part.place, gap);
+            }
+        };
+
+        // Both readings have most numbers, which are reported once.
+        let search = |text: &String| {
+            let mut tally = self.tally(part);
+            text.lines().for_each(|line| tally.add(line, Field::default(), 0));
+            tally.finish()
+        };
+        let readings = [&content.joined, &content.separated].into_iter().map(search);
+        let hits = readings.max_by_key(Vec::len).unwrap_or_default();
+        self.log.add_numbers(&part.place, hits, None);
+
+        if content.has_unread_parts {
+            self.log.add_unsupported(&part.place);
+        }
+        for attachment in &content.attachments {
+            if self.admit_member() {
+                let inner =
+                    SearchedFile { depth: part.depth + 1, has_cells: false, ..part.clone() };
+                self.search_file(attachment, &inner);
+            }
         }
     }
 

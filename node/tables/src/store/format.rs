@@ -105,6 +105,8 @@ struct TableFields {
     #[serde(skip)]
     row_numbers: Vec<usize>,
     #[serde(skip)]
+    hidden_row_numbers: Vec<usize>,
+    #[serde(skip)]
     broken_rows: BrokenRows,
     #[serde(skip)]
     leftovers: Leftovers,

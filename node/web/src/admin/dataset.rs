@@ -6,7 +6,6 @@ use dela_catalogue::compose::draft::{
 };
 use dela_catalogue::language::Language;
 use dela_catalogue::vocabulary::is_restricted;
-use dela_core::publish::descriptions::identity_numbers;
 use dela_core::publish::{EntryChange, Precondition, WriteOptions, title_of};
 use dela_core::query::{Described, Index};
 use dela_http::App;
@@ -42,20 +41,18 @@ const CAUTIONED: &str = "cautioned";
 /// A fact about a valid description that the publisher must see before it is published.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum Caution {
-    IdentityNumber,
     NoLicence,
     /// Access is restricted, so the dataset can have no file.
     Restricted,
 }
 
 impl Caution {
-    pub(super) fn all(description: &Description, language: Language) -> Vec<Self> {
+    pub(super) fn all(description: &Description) -> Vec<Self> {
         let resource = Resource::of(description);
         let has_no_licence = resource.license.is_empty()
             && resource.distribution.iter().all(|distribution| distribution.license.is_empty());
 
         let cautions = [
-            (Self::IdentityNumber, identity_numbers::warning(description, language).is_some()),
             (Self::NoLicence, has_no_licence && !is_restricted(description)),
             (Self::Restricted, is_restricted(description)),
         ];
@@ -64,7 +61,6 @@ impl Caution {
 
     const fn name(self) -> &'static str {
         match self {
-            Self::IdentityNumber => "identity-number",
             Self::NoLicence => "no-licence",
             Self::Restricted => "restricted",
         }
@@ -78,7 +74,6 @@ pub(super) fn cautions(ui: &AdminUi<'_>, cautions: &[Caution], form: &str) -> Ht
         div #cautions tabindex="-1" { @for caution in cautions {
             input type="hidden" name=(CAUTIONED) value=(caution.name());
             @match caution {
-                Caution::IdentityNumber => (findings::identity_number(ui.language())),
                 Caution::NoLicence => p.warning #no-licence {
                     (ui.text(msg::LICENCE_MISSING)) " "
                     a href={ (form) "#licence" } { (ui.text(msg::CHOOSE_LICENCE)) }
@@ -360,7 +355,7 @@ pub(super) async fn publish(app: App, submitted: Submitted) -> PageResult {
 
     let cautions_shown = fields.all(CAUTIONED);
     let is_unseen = |caution: &Caution| !cautions_shown.iter().any(|name| name == caution.name());
-    if has_description(fields) && Caution::all(&description, language).iter().any(is_unseen) {
+    if has_description(fields) && Caution::all(&description).iter().any(is_unseen) {
         return Err(audit_no_change(review::send_back(language, target, "", "cautions")));
     }
     if file.is_some() && is_restricted(&description) {

@@ -8,6 +8,7 @@ use dela_catalogue::compose::draft::{
 };
 use dela_catalogue::language::Language;
 use dela_core::publish::community::specifications::with_conforms_to;
+use dela_core::publish::descriptions::identity_numbers;
 use dela_core::query::{DatasetName, Described, Index, IndexError};
 use dela_core::site::Site;
 use dela_http::App;
@@ -242,6 +243,11 @@ impl SavedDraft {
 
         match description {
             Ok(description) => {
+                if let Some(property) = identity_numbers::property_with_number(&description) {
+                    let field = if property.ends_with("/title") { "title" } else { "description" };
+                    let faults = vec![FieldFault::new(field, Fault::IdentityNumber)];
+                    return Ok(Outcome::Faults(in_fields_of(language, faults)));
+                }
                 let joins = Vec::from_iter(self.file.as_ref().and_then(|file| file.joins.clone()));
                 Ok(Outcome::Valid(Box::new(with_conforms_to(description, &joins)?), read_only))
             }

@@ -258,6 +258,7 @@ fn fault_text(language: Language, fault: &FieldFault) -> String {
         Fault::OrganisationNumber => text(msg::NUMBER).to_owned(),
         Fault::TooLong(limit) => format!("{} {limit}", text(msg::TOO_LONG)),
         Fault::TooMany(limit) => format!("{} {limit}", text(msg::TOO_MANY)),
+        Fault::IdentityNumber => text(msg::HAS_IDENTITY_NUMBER).to_owned(),
         Fault::Taken => text(msg::TAKEN).to_owned(),
         Fault::TooMuch => text(msg::TOO_MUCH).to_owned(),
     }

@@ -71,10 +71,10 @@ async fn publish(app: App, signed: SignedIn, fields: Fields) -> PageResult {
     let attempt = run_to_completion(async move {
         let is_dry_run = true;
         let impact = publisher.publish_note(note.clone(), is_dry_run).await?;
-        let has_personal_data =
-            !impact.more.warnings.is_empty() || !PersonalData::in_note(&note).is_empty();
+        let has_identity_number = !impact.more.warnings.is_empty();
+        let has_personal_data = !PersonalData::in_note(&note).is_empty();
         let may_be_duplicate = has_similar_entries(&impact) && !accepts_similar;
-        if may_be_duplicate || (has_personal_data && !was_warned) {
+        if may_be_duplicate || has_identity_number || (has_personal_data && !was_warned) {
             return Ok::<_, ApiError>(Attempt::NeedsConfirmation(impact));
         }
 
@@ -175,7 +175,7 @@ fn note_form(
                 @let signs = PersonalData::in_note(&new_note(fields, ui.language()));
                 @if dry_run.more.warnings.is_empty() { (publishing::personal_data(ui, &signs)) }
                 @else { (findings::identity_number(ui.language())) }
-                @if !dry_run.more.warnings.is_empty() || !signs.is_empty() {
+                @if dry_run.more.warnings.is_empty() && !signs.is_empty() {
                     (ui.checkbox("warned", "warned", msg::MAY_BE_PUBLIC, false))
                 }
                 @if has_similar_entries(dry_run) { (similar_entries(ui, dry_run)) }

@@ -28,7 +28,7 @@ pub(super) fn page(
     trashed: &[DatasetFiles],
 ) -> Html {
     let address = ui.path_with("/share/dataset", [("draft", draft)]);
-    let mut cautions = Caution::all(description, ui.language());
+    let mut cautions = Caution::all(description);
     cautions.retain(|caution| *caution != Caution::Restricted);
     let main = html! {
         h1 { (ui.text(msg::PREVIEW_TITLE)) }

@@ -302,8 +302,8 @@ pub(crate) const NUMBER_NEEDED: Words =
 
 pub(crate) const CHECKED: Words = words("Granskning", "Checks");
 pub(crate) const IDENTITY_NUMBER: Words = words(
-    "Texten innehåller ett personnummer. Ta bort det om det inte ska vara offentligt.",
-    "The text contains a personal identity number. Remove it unless it is meant to be public.",
+    "Texten innehåller ett personnummer, och publiceras inte. Ta bort det.",
+    "The text contains a personal identity number, and is not published. Remove it.",
 );
 pub(crate) const NO_FINDINGS: Words = words("Inga problem hittades.", "No problems found.");
 pub(crate) const TO_FIX: Words = words(

@@ -305,8 +305,8 @@ pub(crate) mod moderation {
         "This does not concern only us. Ask all members to answer.",
     );
     pub(crate) const HAS_NUMBER: Words = words(
-        "Texten innehåller ett personnummer.",
-        "The text contains a personal identity number.",
+        "Texten innehåller ett personnummer. Ta bort det.",
+        "The text contains a personal identity number. Remove it.",
     );
     pub(crate) const HAS_CONTACT: Words = words(
         "Texten innehåller en e-postadress eller ett telefonnummer.",

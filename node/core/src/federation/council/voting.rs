@@ -140,6 +140,11 @@ impl Council {
         let charter = charter_with_seat(&federation, &key)?;
         let is_forced = matches!(new, NewMotion::Amend { anyway: true, .. });
         let (decision, reason) = self.decision(&federation, charter, new, now)?;
+        if !dela_tables::identity_numbers(&reason).is_empty() {
+            return Err(refused(
+                "the public statement contains a personal identity number; remove it",
+            ));
+        }
 
         if let Decision::Amend(next) = &decision {
             self.ensure_seats_can_vote(&federation, next)?;

@@ -32,7 +32,6 @@ use crate::control::command::PublishRefused;
 use crate::fetch::Outbound;
 use crate::fetch::backoff;
 use crate::fetch::backoff::RunResult;
-use crate::publish::descriptions::identity_numbers;
 use crate::publish::listing::MarkChanges;
 use crate::publish::{
     HINT_CLOCK, HINT_DISK, ImportScope, PublishError, PublishGuard, PublishedEntries, Publisher,
@@ -320,6 +319,7 @@ impl Attempt<'_> {
             withdraw: Withdraw::These(self.private_entries(reading)),
             hold_new: true,
             uploads: UploadPolicy::Keep,
+            language: CheckOptions::default().language,
         };
         let planned = locked.plan(held, Arc::new(marked), scope, self.dry_run).await?;
         locked.carry_out(planned).await.map(drop)
@@ -425,6 +425,7 @@ impl Attempt<'_> {
             .retain(|entity, _| share.contains(entity) && !of_older_sources.contains(entity));
         let withdraw = Withdraw::These(verdict.withdraw.clone());
         let scope = ImportScope {
+            language: CheckOptions::default().language,
             left: of_older_sources,
             withdraw,
             hold_new,
@@ -439,7 +440,6 @@ impl Attempt<'_> {
         let moved_attachments = selection.moved_attachments();
         planned.statements.extend(moved_attachments.iter().map(Attachment::statement));
         let lost_attachments = self.describe_lost(&selection, &verdict, &withdrawn).await?;
-        self.warn_of_personal_data(reading, &mut planned.report).await?;
 
         // The share is saved before the publication, so that every entry has a source after a crash.
         self.remember_missing(&mut verdict, &planned.files);
@@ -544,33 +544,6 @@ impl Attempt<'_> {
             Ok(lost.collect())
         };
         self.publisher.blocking(describe).await
-    }
-
-    /// Puts warnings about personal identity numbers first in the report. Logs them only if the run
-    /// has created or changed entries.
-    async fn warn_of_personal_data(
-        &self,
-        reading: Arc<Reading>,
-        report: &mut ImportReport,
-    ) -> Result<(), PublishError> {
-        let language = CheckOptions::default().language;
-        let warnings = self
-            .publisher
-            .blocking(move |_| Ok(identity_numbers::warnings(&reading.statements, language)))
-            .await?;
-
-        if report.created + report.changed > 0 {
-            for warning in &warnings {
-                tracing::warn!(
-                    source = self.begun.entry.id,
-                    entry = warning.subject,
-                    "{}",
-                    warning.message
-                );
-            }
-        }
-        report.warnings.splice(..0, warnings);
-        Ok(())
     }
 
     fn entries(&self, reading: &Reading) -> BTreeMap<EntityId, RecordKind> {

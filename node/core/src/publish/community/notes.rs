@@ -70,7 +70,11 @@ impl Publisher {
         let (mut report, description) =
             self.blocking(move |this| Ok(plan_note(new, &this.index))).await??;
         let mut note_warnings = NoteWarnings::default();
-        note_warnings.warnings.extend(identity_numbers::warning(&description, Language::English));
+        if dry_run && identity_numbers::property_with_number(&description).is_some() {
+            note_warnings
+                .warnings
+                .push(identity_numbers::left_out(&description, Language::English));
+        }
         if !dry_run && report.change.is_some() {
             let options = CheckOptions::default();
             let published = self.publish_entry(RecordKind::Note, description, options, None);

@@ -17,12 +17,11 @@ use dela_protocol::limits::{
 };
 use dela_protocol::record::Statement;
 use dela_protocol::specification::{Field, SpecificationBody};
-use dela_tables::has_identity_number;
 use dela_tables::specification::{Definition, iri_key};
 use oxiri::Iri;
 
 use crate::publish::descriptions::messages::finding;
-use crate::publish::descriptions::{identity_numbers, plan};
+use crate::publish::descriptions::plan;
 use crate::publish::{PublishError, Publisher, refused};
 use crate::query::specifications::succession::key_of_main_iri;
 use crate::query::specifications::{Specification, SpecificationError};
@@ -189,28 +188,13 @@ fn prepare_specification(
         ));
     }
 
-    let mut warnings = Vec::from_iter(identity_number_warning(&body, language));
+    let mut warnings = Vec::new();
 
     let specifications = index.specifications()?;
     let others = specifications.iter().filter(|other| other.id != id);
     let rival_warnings = others.filter_map(|other| rival_warning(&body, other, &agency, language));
     warnings.extend(rival_warnings.take(RIVALS_SHOWN_MAX));
     Ok((statement, AddedSpecification { id, change, warnings }))
-}
-
-/// Returns a warning about the first text of a specification that has a personal identity number.
-fn identity_number_warning(body: &SpecificationBody, language: Language) -> Option<Finding> {
-    let iris = body.iris.join(" ");
-    let definition = String::from_utf8_lossy(&body.definition);
-    let texts = [
-        ("title", body.title.as_str()),
-        ("description", body.description.as_str()),
-        ("version", body.version.as_str()),
-        ("iris", iris.as_str()),
-        ("schema", definition.as_ref()),
-    ];
-    let (field, _) = texts.into_iter().find(|(_, text)| has_identity_number(text))?;
-    Some(identity_numbers::finding(&body.title, field, language))
 }
 
 fn body_from_draft(

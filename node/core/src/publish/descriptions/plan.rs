@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use dela_catalogue::access;
 use dela_catalogue::compose::changes;
+use dela_catalogue::language::Language;
 use dela_catalogue::reading::Reading;
 use dela_protocol::api::{
     Change, ChangeKind, DatasetFiles, DatasetKind, ImportFiles, ImportReport,
@@ -16,6 +17,7 @@ use dela_protocol::description::Description;
 use dela_protocol::id::{AgencyId, EntityId};
 use dela_protocol::record::{RecordKind, Statement};
 
+use super::identity_numbers;
 use super::losses::reduced_entry;
 use super::shares::SourceEntities;
 use super::shrink::is_suspicious;
@@ -81,6 +83,8 @@ pub struct ImportScope {
     pub(crate) hold_new: bool,
     /// The policy for a missing dataset that has uploaded files.
     pub(crate) uploads: UploadPolicy,
+    /// The language of the warnings.
+    pub(crate) language: Language,
 }
 
 /// The policy for a dataset that is missing from an import and has uploaded files.
@@ -186,6 +190,11 @@ impl ImportPlan {
                 continue;
             }
 
+            if !identity_numbers::new_numbers(entry, &publisher.index)?.is_empty() {
+                plan.leave_out(entry, previous.is_some(), scope.language, publisher)?;
+                continue;
+            }
+
             let change = if previous.is_some() { ChangeKind::Changed } else { ChangeKind::Created };
             plan.add_entry(change, id, entry, publisher)?;
         }
@@ -196,6 +205,27 @@ impl ImportPlan {
         let private_entries = reading.account.private().collect();
         plan.withdraw(missing, scope.uploads, &private_entries, publisher)?;
         Ok(plan)
+    }
+
+    /// Leaves out a description that has an identity number. An earlier one stays published, unless the
+    /// new one restricts the dataset.
+    fn leave_out(
+        &mut self,
+        entry: &Statement,
+        is_published: bool,
+        language: Language,
+        publisher: &Publisher,
+    ) -> Result<(), PublishError> {
+        if self.report.warnings.len() < LISTED_MAX {
+            let warning = identity_numbers::left_out(&description_of(entry), language);
+            self.report.warnings.insert(0, warning);
+        }
+        if is_published && entry.kind == RecordKind::Dataset && ends_files(entry) {
+            let id = entry.entity(&publisher.index.own());
+            let missing = BTreeMap::from([(id, (entry.kind, blake3::hash(&entry.body)))]);
+            self.withdraw(missing, UploadPolicy::Withdraw, &BTreeSet::new(), publisher)?;
+        }
+        Ok(())
     }
 
     /// Adds a new or changed entry, and lists the files and the values that it loses.

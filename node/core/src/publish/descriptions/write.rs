@@ -168,6 +168,21 @@ fn added_edition(report: &EditionReport) -> PropertyValue {
     added
 }
 
+/// Returns how a description differs from the published one, with the warnings about what it loses.
+fn compare(
+    id: EntityId,
+    before: Option<&Description>,
+    after: &Description,
+    is_patch: bool,
+    language: Language,
+) -> (DescriptionChanges, Vec<Finding>) {
+    let Some(before) = before else { return (DescriptionChanges::default(), Vec::new()) };
+    let changes = changes::between(before, after);
+    let reduced = losses::reduced_entry(id, before, after, &changes);
+    let reduced = reduced.filter(|entry| entry.lifts_restriction || !is_patch);
+    (changes, losses::warnings(reduced.as_slice(), language))
+}
+
 fn edit(
     description: &Description,
     change: impl FnOnce(&mut Editor<'_>) -> Result<(), ComposeError>,
@@ -240,11 +255,9 @@ impl Publisher {
 
         let before = self.blocking(move |this| this.published_entry(&id)).await?;
         let published = before.clone();
-        // A condition on its version shows that the request means the published entry.
-        let is_update = options.precondition.one_of.is_some();
-        let resolved =
-            self.blocking(move |this| Ok(this.apply_change(change, published, is_update)));
-        let Resolved { kind, description, keeps_edit } = resolved.await??;
+        let is_update = options.precondition.names_a_version();
+        let resolve = move |this: &Self| Ok(this.apply_change(change, published, is_update));
+        let Resolved { kind, description, keeps_edit } = self.blocking(resolve).await??;
         let findings = check::description(kind, &description, options.check);
         if options.strict {
             refuse_errors(&findings, options.check.profile)?;
@@ -253,20 +266,15 @@ impl Publisher {
         let (change, statement) =
             self.statement_if_changed(Statement::describe(kind, &description)).await?;
 
-        let new_file = edition_plan.as_ref().map(|plan| &plan.file);
-        let mut warnings =
-            Vec::from_iter(new_file.and_then(|file| file.no_table_warning(language)));
+        let no_table = edition_plan.as_ref().and_then(|plan| plan.file.no_table_warning(language));
+        let mut warnings = Vec::from_iter(no_table);
         if statement.as_ref().is_some_and(ends_files) {
             warnings.extend(self.trash_warnings(id, &description, dry_run, language).await?);
         }
 
-        let mut changes = DescriptionChanges::default();
-        if let Some((_, before)) = &before {
-            changes = changes::between(before, &description);
-            let reduced = losses::reduced_entry(id, before, &description, &changes);
-            let reduced = reduced.filter(|entry| entry.lifts_restriction || !is_patch);
-            warnings.extend(losses::warnings(reduced.as_slice(), language));
-        }
+        let earlier = before.as_ref().map(|(_, earlier)| earlier);
+        let (mut changes, losses) = compare(id, earlier, &description, is_patch, language);
+        warnings.extend(losses);
         changes.dry_run = dry_run;
 
         let validation =
@@ -316,7 +324,7 @@ impl Publisher {
         findings: Vec<Finding>,
         language: Language,
     ) -> Vec<Finding> {
-        let mut warnings = Vec::from_iter(identity_numbers::warning(description, language));
+        let mut warnings = Vec::new();
         if keeps_edit {
             warnings.push(messages::edit_kept(description.iri(), language));
         }
@@ -333,7 +341,13 @@ impl Publisher {
         statement: Statement,
     ) -> Result<(Option<ChangeKind>, Option<Statement>), PublishError> {
         let compared = statement.clone();
-        let change = self.blocking(move |this| Ok(plan::change(&compared, &this.index)?)).await?;
+        let change = self
+            .blocking(move |this| {
+                // Signing refuses this too, but a dry run must show it.
+                identity_numbers::refuse(core::slice::from_ref(&compared), &this.index)?;
+                Ok(plan::change(&compared, &this.index)?)
+            })
+            .await?;
         Ok((change, change.is_some().then_some(statement)))
     }
 

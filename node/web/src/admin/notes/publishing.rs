@@ -101,14 +101,17 @@ fn page(ui: &AdminUi<'_>, id: &str, message: &PublicMessage, error: Option<&ApiE
 pub(super) fn personal_data(ui: &AdminUi<'_>, found: &[PersonalData]) -> Html {
     html! {
         @if !found.is_empty() { div.errors role="alert" {
-            @if found.contains(&PersonalData::IdentityNumber) { p { (ui.text(msg::HAS_NUMBER)) } }
-            @if found.contains(&PersonalData::ContactDetails) { p { (ui.text(msg::HAS_CONTACT)) } }
-            p { (ui.text(msg::REMOVE_OR_CONFIRM)) }
+            @if found.contains(&PersonalData::IdentityNumber) {
+                p { (ui.text(msg::HAS_NUMBER)) }
+            } @else {
+                p { (ui.text(msg::HAS_CONTACT)) }
+                p { (ui.text(msg::REMOVE_OR_CONFIRM)) }
+            }
         } }
     }
 }
 
-/// Asks whether they may be public. The box is never ticked in advance.
+/// Asks whether contact details may be public. The box is never ticked in advance.
 pub(super) fn consent(ui: &AdminUi<'_>, found: &[PersonalData]) -> Html {
-    html! { @if !found.is_empty() { (ui.checkbox("anyway", "anyway", msg::MAY_BE_PUBLIC, false)) } }
+    html! { @if found == [PersonalData::ContactDetails] { (ui.checkbox("anyway", "anyway", msg::MAY_BE_PUBLIC, false)) } }
 }

@@ -108,7 +108,7 @@ fn new_dataset_parts(
     request: &ReviewRequest,
 ) -> Result<Parts, ApiError> {
     let (faults, cautions) = match saved.outcome(index, ui.language())? {
-        Outcome::Valid(description, _) => (Vec::new(), Caution::all(&description, ui.language())),
+        Outcome::Valid(description, _) => (Vec::new(), Caution::all(&description)),
         Outcome::Faults(faults) if request.is_checked => (faults, Vec::new()),
         Outcome::Faults(_) | Outcome::Stale => (Vec::new(), Vec::new()),
     };

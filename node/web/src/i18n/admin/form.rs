@@ -326,3 +326,7 @@ pub(crate) const NO_DISTRIBUTIONS: Words =
 pub(crate) const ACCESS_SHORT: Words = words("Åtkomst", "Access");
 pub(crate) const FREQUENCY_SHORT: Words = words("Uppdateras", "Update frequency");
 pub(crate) const LANGUAGES_SHORT: Words = words("Språk", "Language");
+pub(crate) const HAS_IDENTITY_NUMBER: Words = words(
+    "Beskrivningen innehåller ett personnummer, här eller i ett annat fält. Ta bort det.",
+    "The description contains a personal identity number, here or in another field. Remove it.",
+);
