@@ -94,11 +94,15 @@ pub struct Account {
     pub validators: Validators,
 }
 
+/// The rule of the warning that an inventory has hidden rows, which are skipped.
+pub(crate) const RULE_HIDDEN_ROWS: &str = "inventory-hidden-rows";
+
 impl Account {
     /// Returns whether the source failed to deliver some of its entries. The others can be
     /// published, but nothing may be withdrawn because it is missing.
     pub fn is_incomplete(&self) -> bool {
-        self.report.warnings.iter().any(|warning| warning.rule == RULE_INCOMPLETE)
+        let rules = [RULE_INCOMPLETE, RULE_HIDDEN_ROWS];
+        self.report.warnings.iter().any(|warning| rules.contains(&warning.rule.as_str()))
     }
 
     /// Returns the entries that the source marks as not public. It may also have a public entry

@@ -38,9 +38,17 @@ pub(super) const OTHER_SHEET: NoticeKind = NoticeKind {
 
 pub(super) const HIDDEN: NoticeKind = NoticeKind {
     rule: "inventory-hidden",
-    message: words("Dolda rader och kolumner importeras", "Hidden rows and columns are imported"),
+    message: words("Dolda kolumner importeras", "Hidden columns are imported"),
     why: words("De publiceras som alla andra.", "They are published like the others."),
     remedy: words("Ta bort det som inte ska publiceras.", "Delete any that should not be."),
+};
+
+/// A filter hides rows too, so their datasets may be published, and must not be withdrawn.
+pub(super) const HIDDEN_ROWS: NoticeKind = NoticeKind {
+    rule: crate::reading::RULE_HIDDEN_ROWS,
+    message: words("Dolda rader hoppas över", "Hidden rows are skipped"),
+    why: words("Den här importen avpublicerar inget.", "This import withdraws nothing."),
+    remedy: words("Visa dem, eller ta bort dem.", "Show them, or delete them."),
 };
 
 pub(super) const ENCODING: NoticeKind = NoticeKind {

@@ -151,12 +151,14 @@ impl<'a> Sheet<'a> {
         self.table.row_numbers().get(row).copied().unwrap_or_default()
     }
 
-    /// Returns the rows below the header, without repetitions of it.
+    /// Returns the visible rows below the header, without repetitions of it.
     fn rows(&self) -> impl Iterator<Item = usize> {
         let differs = |row: &usize| {
             self.headings.iter().any(|(at, _)| self.cell(*row, *at) != self.cell(self.header, *at))
         };
-        (self.header + 1..self.table.rows()).filter(differs)
+        let visible =
+            (self.header + 1..self.table.rows()).filter(|row| !self.table.is_row_hidden(*row));
+        visible.filter(differs)
     }
 
     /// Names a column by its letters and its header, such as `C (Licence)`.
@@ -398,10 +400,12 @@ impl<'a> Sheet<'a> {
             }
         }
 
-        let is_hidden_cells =
-            |hidden: &Hidden| matches!(hidden, Hidden::Rows(_) | Hidden::Columns(_));
-        if self.table.hidden().iter().any(is_hidden_cells) {
-            annotations.notice(Notice::new(&problems::HIDDEN, ""));
+        for hidden in self.table.hidden() {
+            match hidden {
+                Hidden::Rows(_) => annotations.notice(Notice::new(&problems::HIDDEN_ROWS, "")),
+                Hidden::Columns(_) => annotations.notice(Notice::new(&problems::HIDDEN, "")),
+                Hidden::Sheet(_) | Hidden::Comments(_) => {}
+            }
         }
         if self.table.warnings().iter().any(|warning| warning.is(WarningCode::EncodingGuessed)) {
             annotations.notice(Notice::new(&problems::ENCODING, ""));

@@ -40,6 +40,8 @@ pub struct Table {
     pub(crate) hidden: Vec<Hidden>,
     pub(crate) head: Vec<HeadRow>,
     pub(crate) row_numbers: Vec<usize>,
+    /// The sorted numbers of the sheet's hidden rows, if it has `row_numbers`.
+    pub(crate) hidden_row_numbers: Vec<usize>,
     pub(crate) broken_rows: BrokenRows,
     pub(crate) leftovers: Leftovers,
 }
@@ -169,6 +171,12 @@ impl Table {
         &self.row_numbers
     }
 
+    /// Returns whether the sheet hides a row of a table from [`read_cells`](crate::read_cells).
+    pub fn is_row_hidden(&self, row: usize) -> bool {
+        let number = self.row_numbers.get(row);
+        number.is_some_and(|number| self.hidden_row_numbers.binary_search(number).is_ok())
+    }
+
     /// Returns whether it has all rows of its file, so that they can be counted.
     pub const fn is_whole(&self) -> bool {
         !self.is_cut
@@ -225,6 +233,7 @@ impl Table {
             notes: Vec::new(),
             warnings: Vec::new(),
             hidden: Vec::new(),
+            hidden_row_numbers: Vec::new(),
             head: Vec::new(),
             row_numbers: Vec::new(),
             broken_rows: BrokenRows::default(),

@@ -75,7 +75,8 @@ struct Sheet {
     /// The sheet's row index for each row of the grid.
     places: Vec<usize>,
     merged: Vec<Merged>,
-    hidden_rows: usize,
+    /// The numbers of the hidden rows, as a spreadsheet shows them.
+    hidden_rows: Vec<usize>,
     hidden_columns: Vec<RangeInclusive<usize>>,
     comments: usize,
     /// The number of formula cells without a stored result.
@@ -93,7 +94,7 @@ impl Sheet {
         let has_room = self.grid.add(cells.iter().map(|cell| (cell.column, &*cell.text)));
         if self.grid.rows > before {
             self.places.push(row);
-            self.hidden_rows += usize::from(is_hidden);
+            self.hidden_rows.extend(is_hidden.then_some(row + 1));
             for cell in cells.iter().filter(|cell| cell.is_text && has_number_mark(&cell.text)) {
                 self.grid.mark_text(cell.column, &cell.text);
             }
@@ -152,9 +153,12 @@ impl Sheet {
         let mut table = layout::table(self.grid, around)?;
         table.source = source;
 
+        if !table.row_numbers.is_empty() {
+            table.hidden_row_numbers.clone_from(&self.hidden_rows);
+        }
         self.scaled.report(&mut table);
         for (count, hidden) in [
-            (self.hidden_rows, Hidden::Rows(self.hidden_rows)),
+            (self.hidden_rows.len(), Hidden::Rows(self.hidden_rows.len())),
             (hidden_columns, Hidden::Columns(hidden_columns)),
             (self.comments, Hidden::Comments(self.comments)),
         ] {
