@@ -376,10 +376,14 @@ pub(super) async fn share(app: App, submitted: Submitted) -> PageResult {
         app.jobs()?.check_in_place_of(job, Some(id), replaced_name.as_deref())?;
     }
     let deletes_text = plan.file.difference.as_ref().is_some_and(removal::deletes_text);
+    let table = review::scope::whole_table(&app, id, &file).await?;
 
     // Publishing continues even if the client disconnects.
     let publish = async move {
-        let report = node.publisher.commit(plan).await?;
+        let report = match table {
+            Some(parts) => Box::pin(node.publisher.commit_for_series(plan, parts)).await?,
+            None => Box::pin(node.publisher.commit(plan)).await?,
+        };
         jobs::connect::schedule(&node, job, id, replaced_name).await?;
         unpublished::finish(&node, upload.as_ref()).await.map(|()| report)
     };

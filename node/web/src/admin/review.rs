@@ -31,7 +31,7 @@ mod page;
 mod range;
 pub(super) mod redaction;
 mod saving;
-mod scope;
+pub(super) mod scope;
 mod sheets;
 mod sums;
 mod total_row;

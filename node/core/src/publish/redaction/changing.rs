@@ -14,8 +14,8 @@ use super::{PlannedRules, RedactionChange, lost_rules};
 use crate::publish::review::concerns;
 use crate::publish::series::{Scope, Series};
 use crate::publish::{
-    CommitError, EditionOptions, EditionPlan, EditionSource, PublishError, Publisher, UploadReport,
-    in_language, refused,
+    CommitError, EditionOptions, EditionPlan, EditionSource, PublishError, Publisher, Submitter,
+    UploadReport, in_language, refused,
 };
 
 /// The effect of changed rules on one file of a series.
@@ -155,6 +155,30 @@ impl Publisher {
             Err(PublishError::NoFile(_)) => Ok(None),
             plan => Ok(Some(plan?)),
         }
+    }
+
+    /// Commits a plan, and adds the rules that it brings to the other files of its series.
+    pub async fn commit_for_series(
+        &self,
+        plan: EditionPlan,
+        mut series: Series,
+    ) -> Result<UploadReport, CommitError> {
+        let rules = &plan.file.rules;
+        let mut added = rules.after.redaction.rules.clone();
+        added.retain(|rule| !rules.before.redaction.rules.contains(rule));
+        series.files.retain(|name| name != plan.present_name());
+        let language = plan.language();
+
+        let report = Box::pin(self.commit(plan)).await?;
+        if !added.is_empty() {
+            let mut options =
+                EditionOptions::new(Some(report.dataset), "", Submitter::Reviewer, language);
+            options.redaction = Some(RedactionChange::Add(added));
+            // A file that the rules do not fit must not keep the others public. It becomes a problem.
+            options.anyway = true;
+            Box::pin(self.redact_series(report.dataset, &series, options)).await?;
+        }
+        Ok(report)
     }
 
     /// Changes the rules of all files in a series, and redacts their public editions. The name in

@@ -1,7 +1,12 @@
 //! Asks whether the corrections of one shared file apply to its whole multi-file table.
 
 use dela_catalogue::language::{Words, words};
+use dela_core::publish::series::{Series, SeriesFinder};
 use dela_core::query::file_groups::FileGroups;
+use dela_http::App;
+use dela_http::error::ApiError;
+use dela_http::request::blocking;
+use dela_protocol::id::EntityId;
 use maud::{Html, html};
 
 use crate::admin::AdminUi;
@@ -44,4 +49,22 @@ pub(super) fn apply(file: &mut WaitingFile, fields: &Fields) {
     if let Some(answer) = fields.sent(FIELD) {
         file.is_corrected_alone = answer == ONE_FILE;
     }
+}
+
+/// Returns the parts of the file's table, if the changes apply to all of them.
+pub(in crate::admin) async fn whole_table(
+    app: &App,
+    dataset: EntityId,
+    file: &WaitingFile,
+) -> Result<Option<Series>, ApiError> {
+    if file.upload().is_some() || file.is_corrected_alone {
+        return Ok(None);
+    }
+    let index = app.index.clone();
+    let name = file.name().to_owned();
+    blocking(move || {
+        let files = index.public_files(&index.own(), &dataset)?;
+        Ok::<_, ApiError>(SeriesFinder::new(&index, dataset, &files, &[])?.table_of(&name))
+    })
+    .await
 }
