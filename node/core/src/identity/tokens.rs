@@ -359,24 +359,19 @@ impl Tokens {
         Ok(MadeToken { token, named })
     }
 
-    /// Revokes a token with immediate effect.
+    /// Revokes a token, with those that were created with it, or with any of these.
     ///
     /// # Errors
     ///
     /// Fails if no token has that name. If the file cannot be written, the token stays valid.
     pub fn revoke(&self, name: &str, now: Timestamp) -> Result<NamedToken, TokenFault> {
         self.change(|stored| {
-            let position = stored.iter().position(|token| token.name == name);
-            let place = position.ok_or_else(|| TokenFault::NotFound(name.to_owned()))?;
+            let token = stored.iter().find(|token| token.name == name);
+            let revoked = token.ok_or_else(|| TokenFault::NotFound(name.to_owned()))?.named(now);
 
-            // The name can be used again, so the tokens that it created pass to its work account.
-            let account =
-                work_account(stored, Actor::Token(name)).map(|account| account.to_string());
-            for created in stored.iter_mut().filter(|token| token.made_by.as_deref() == Some(name))
-            {
-                created.made_by.clone_from(&account);
-            }
-            Ok(stored.remove(place).named(now))
+            let names = names_of_user(stored, Actor::Token(name));
+            stored.retain(|token| !names.contains(&token.name));
+            Ok(revoked)
         })
     }
 

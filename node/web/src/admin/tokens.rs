@@ -357,12 +357,26 @@ fn table_of_tokens(ui: &AdminUi<'_>, tokens: &[NamedToken], stored: &Tokens) -> 
                         }
                     }
                     td {
-                        (ui.form("/share/access/revoke", &[("name", &token.name)], &html! {
-                            button.plain type="submit" { (text(revoke)) span.hidden { " " (token.name) } }
-                        }))
+                        (revocation(ui, &token.name, stored))
                     }
                 }
             }
         }))
+    }
+}
+
+/// The action that revokes a token. It first names all tokens that end with it.
+fn revocation(ui: &AdminUi<'_>, name: &str, stored: &Tokens) -> Html {
+    const ENDS: Words = words(
+        "De här nycklarna slutar gälla, och alla som är inloggade med dem loggas ut:",
+        "These tokens stop working, and everybody who has signed in with them is signed out:",
+    );
+    let names = stored.names_of_user(Actor::Token(name));
+    html! {
+        details {
+            summary { (ui.text(words("Ta bort…", "Revoke…"))) span.hidden { " " (name) } }
+            p { (ui.text(ENDS)) " " (names.join(", ")) }
+            (ui.form("/share/access/revoke", &[("name", &name)], &ui.delete_button(words("Ja, ta bort", "Yes, revoke"), &name)))
+        }
     }
 }
