@@ -133,7 +133,7 @@ struct WithdrawArgs {
 
 /// Propose refusing an agency's application
 ///
-/// The applicant can read the reason. It can still be admitted later.
+/// Anyone can read the reason. It can still be admitted later.
 #[derive(Debug, Args)]
 struct RefuseArgs {
     /// The agency: its name, id or id prefix
@@ -281,7 +281,7 @@ struct RotateArgs {
 
 #[derive(Debug, Args)]
 struct MotionOptions {
-    /// Give a reason, which the other council members see
+    /// Add a public statement, which anyone can read at every node, and which cannot be taken back
     #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
     reason: String,
     #[command(flatten)]

@@ -57,6 +57,10 @@ impl ConfirmArgs {
         let effects = preview.value.foresight.as_ref();
 
         let mut consequences = vec![show::describe_proposal(motion, output)];
+        if !motion.reason.is_empty() {
+            consequences
+                .push(format!("public statement, for anyone to read: {}", clean(&motion.reason)));
+        }
         if let Some(datasets) = effects.and_then(|effects| effects.datasets) {
             let agency = clean(&motion.name);
             consequences.push(format!("datasets of {agency} at this node: {}", number(datasets)));

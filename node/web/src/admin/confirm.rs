@@ -436,6 +436,9 @@ fn motion_explanation(
                 (count_fact(ui, label, foresight.and_then(|known| known.datasets)))
             }
             @if let (Some(before), Some(after)) = (before, &motion.charter) { (charter_differences(ui, before, after)) }
+            @if !motion.reason.is_empty() {
+                (ui.frame.fact(msg::REASON, html! { q { (motion.reason) } p.warning { (ui.text(msg::REASON_IS_PUBLIC)) } }))
+            }
             (ui.frame.fact(msg::WHO_DECIDES, who_decides(ui, motion)))
         }
         @if !motion.ends.is_empty() { (shown::ends(ui.frame, &motion.ends)) }

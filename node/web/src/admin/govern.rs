@@ -338,7 +338,7 @@ fn reason_field(ui: &AdminUi<'_>, id: &str, typed: Option<&Fields>) -> Html {
     let content = html! {
         input #(field) type="text" name="reason" value=(entered(typed, "reason", "")) autocomplete="off" maxlength="500";
     };
-    ui.field(&field, msg::REASON, None, &content)
+    ui.field(&field, msg::REASON, Some(msg::REASON_IS_PUBLIC), &content)
 }
 
 fn check_domain_form(ui: &AdminUi<'_>, id: &str, domain: &str, name: &str) -> Html {

@@ -118,7 +118,13 @@ pub(crate) const DONE: Words = words("Klart.", "Done.");
 pub(crate) const VOTE_FOR: Words = words("Rösta för", "Vote for");
 pub(crate) const VOTE_AGAINST: Words = words("Rösta emot", "Vote against");
 pub(crate) const SIGN: Words = words("Skriv under stadgan", "Sign the charter");
-pub(crate) const REASON: Words = words("Motivering till rådet", "Reason to give the council");
+pub(crate) const REASON: Words = words("Offentligt uttalande", "Public statement");
+pub(crate) const REASON_IS_PUBLIC: Words = words(
+    "Alla kan läsa det, på alla medlemmars webbplatser och redan före omröstningen. Det går inte att \
+     ta tillbaka, så skriv inget om enskilda personer.",
+    "Anyone can read it, at every member's site and even before the vote. It cannot be taken back, so \
+     write nothing about individuals.",
+);
 pub(crate) const CHECK_DOMAIN: Words = words("Kontrollera domänen", "Check the domain");
 pub(crate) const ASK_FIRST: Words = words(
     "Kontakta dem först på ett sätt du litar på, och kontrollera att det verkligen är de.",
@@ -335,7 +341,7 @@ pub(crate) const IS_SHOWN: Words =
 // Rejecting an application
 
 pub(crate) const REFUSE_REASON: Words =
-    words("Varför? Den som ansöker får läsa det.", "Reason (the applicant will see this)");
+    words("Offentligt uttalande om varför", "Public statement of the reason");
 pub(crate) const REFUSE_MEANS: Words = words(
     "Organisationen blir inte medlem och får läsa varför. Rådet kan anta den senare.",
     "The agency will not become a member and will see your reason. The council can admit it later.",

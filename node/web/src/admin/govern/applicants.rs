@@ -85,7 +85,7 @@ fn refusal_form(ui: &AdminUi<'_>, applicants: Vec<(&str, AgencyId)>) -> Html {
             summary { (ui.text(msg::REFUSE_ONE)) }
             (confirmation_form(ui, "refuse", &[], &html! {
                 (choose_agency(ui, "agency", applicants))
-                (ui.field("refusal", msg::REFUSE_REASON, None, &html! {
+                (ui.field("refusal", msg::REFUSE_REASON, Some(msg::REASON_IS_PUBLIC), &html! {
                     input #refusal type="text" name="reason" autocomplete="off" maxlength="500" required;
                 }))
                 p { (button(ui, msg::REFUSE_ONE, "", "button second")) }
