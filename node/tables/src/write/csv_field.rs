@@ -14,13 +14,35 @@ const FORMULA_STARTS: [char; 12] = [
     '\u{fe63}', '\u{fe6b}',
 ];
 
+/// Those of them that start a formula whatever follows.
+const EQUALS_SIGNS: [char; 3] = ['=', '\u{ff1d}', '\u{fe66}'];
+
 /// The delimiters at which a spreadsheet may split a line, whichever one the file uses.
 const DELIMITERS: [char; 3] = [',', ';', '\t'];
 
 /// Returns `text` as a CSV field, quoted if RFC 4180 requires it.
-#[doc(hidden)]
+///
+/// Text that can call a function or a program gets an apostrophe in front. A phone number such as
+/// `+46 8 465 004 00` is unchanged, since programs read these files too.
 pub fn csv_field(text: &str, delimiter: char) -> Cow<'_, str> {
-    if needs_quotes(text, delimiter) { quoted("", text) } else { text.into() }
+    let prefix = if can_call_function(text) { "'" } else { "" };
+    if needs_quotes(text, delimiter) {
+        quoted(prefix, text)
+    } else if prefix.is_empty() {
+        text.into()
+    } else {
+        format!("{prefix}{text}").into()
+    }
+}
+
+fn can_call_function(text: &str) -> bool {
+    // Most cells begin with a letter or a digit.
+    if text.as_bytes().first().is_none_or(u8::is_ascii_alphanumeric) {
+        return false;
+    }
+    let visible = text.trim_start_matches(is_invisible);
+    visible.starts_with(EQUALS_SIGNS)
+        || (visible.starts_with(FORMULA_STARTS) && visible.contains(['(', '|', '!']))
 }
 
 fn needs_quotes(text: &str, delimiter: char) -> bool {
