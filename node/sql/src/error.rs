@@ -182,6 +182,16 @@ fn describe(error: &DataFusionError, text: &str, tables: &[(String, TableFile)])
         return wrong_types(name, types);
     }
 
+    if text.contains("is out of range Int64") {
+        return SqlError::new(
+            ["Ett heltal är för stort.", "a whole number is too large"],
+            [
+                "Räkna med CAST(… AS DECIMAL(38, 0)) för tal över 9 × 10¹⁸.",
+                "use CAST(… AS DECIMAL(38, 0)) for numbers above 9 × 10¹⁸",
+            ],
+        );
+    }
+
     if text.starts_with("Recursive CTEs") {
         return SqlError::new(
             ["Rekursiva frågor kan inte köras.", "recursive queries cannot be run"],

@@ -163,6 +163,22 @@ fn a_computed_column_keeps_its_name_when_it_is_sorted() {
 }
 
 #[test]
+fn arithmetic_on_large_integers_is_exact_or_an_error() {
+    let text = format!("Namn;Belopp\n{}", "A;3000000000\n".repeat(2));
+    let tables = [("t".to_owned(), confirmed_table(&text, Summing::Always))];
+
+    let (table, _) = run("SELECT sum(belopp * belopp), max(belopp - 1) FROM t", &tables).unwrap();
+    assert_eq!(rows(&table), ["18000000000000000000|2999999999"]);
+
+    for expression in
+        ["belopp * belopp * 2", "belopp * belopp + belopp * belopp", "5000000000 * 5000000000"]
+    {
+        let error = run(&format!("SELECT {expression} FROM t"), &tables).map(drop).unwrap_err();
+        assert_eq!(error.refusal.message.english, "a whole number is too large", "{expression}");
+    }
+}
+
+#[test]
 fn a_sum_of_large_integers_does_not_wrap_around() {
     // The sum exceeds the largest signed 64-bit integer.
     let text = format!("Namn;Belopp\n{}", "A;900000000000000\nB;1\n".repeat(11_000));

@@ -325,6 +325,8 @@ fn rewrite_call(expression: &mut Expr) {
         "avg" | "mean" | "median" => {
             arguments(function).for_each(|value| wrap_in_call(value, "as_float", []));
         }
+        // The engine lets a sum of integers wrap around.
+        "sum" => arguments(function).for_each(|value| wrap_in_call(value, "as_summand", [])),
         // The engine interpolates in millionths, which is exact for quartiles.
         "percentile_cont" if is_quartile || function.over.is_some() => {
             function
