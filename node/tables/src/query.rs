@@ -211,8 +211,9 @@ impl Filter {
         });
         let (column, comparison) = parts.unwrap_or((name, Comparison::Exact));
 
-        // The value `false` inverts a test for null.
-        let comparison = match (comparison, value.eq_ignore_ascii_case("false")) {
+        // The values `false` and `0` invert a test for null.
+        let is_false = value.eq_ignore_ascii_case("false") || value == "0";
+        let comparison = match (comparison, is_false) {
             (Comparison::IsNull, true) => Comparison::IsNotNull,
             (Comparison::IsNotNull, true) => Comparison::IsNull,
             _ => comparison,

@@ -8,14 +8,12 @@ use crate::combined::{Absence, CombinedTable, MergedFiles};
 use crate::query::gaps::GapReason;
 
 /// The warnings that a strict request accepts, because they make no figure wrong.
-const HARMLESS: [WarningCode; 6] = [
+const HARMLESS: [WarningCode; 5] = [
     WarningCode::CountedOnce,
     WarningCode::FilesUnconfirmed,
     WarningCode::OtherTables,
     WarningCode::SeveralLicences,
     WarningCode::NoLicence,
-    // A form sends its unused fields empty.
-    WarningCode::ParameterIgnored,
 ];
 
 /// The cases in which a client wants an error instead of an answer.

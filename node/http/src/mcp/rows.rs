@@ -346,6 +346,7 @@ impl TableQuery {
         let mut table_request = TableRequest { rest, ..TableRequest::default() };
         let mut conditions = table_request.take_conditions(Some(table))?;
         conditions.version = version.filter(|version| !version.is_empty());
+        table_request.refuse_unusable()?;
         table.require(&conditions).map_err(ApiError::from)?;
         Ok((table_request.request(table)?, conditions))
     }

@@ -8,8 +8,8 @@ use dela_tables::{Query, Request, is_grouping_parameter};
 use crate::error::{ApiError, ApiResult, refused};
 use crate::request::{Parameters, shown};
 
-mod ignored;
 mod misspelt;
+mod unusable;
 
 /// The maximum number of parameters. A page's form has one for each column that it shows.
 const PARAMETERS_MAX: usize = 8_192;

@@ -183,14 +183,14 @@ impl App {
         let table = OpenTable::from(Arc::clone(&source));
         let conditions = table_request.take_conditions(Some(&table))?;
         table.require(&conditions)?;
-        let mut request = table_request.request(&table)?;
+        let request = table_request.request(&table)?;
         if request.is_grouped() {
             return Err(ApiError::bad_request(
                 "a comparison takes no groups or aggregates",
                 HINT_MEASURE,
             ));
         }
-        request.warnings = table_request.ignored();
+        table_request.refuse_unusable()?;
 
         let measure = match measure {
             Some(key) => parse_measure(&table, &key)?,

@@ -11,7 +11,6 @@ use crate::model::aggregate::{Aggregate, Function};
 use crate::model::table::Table;
 use crate::store::Unanswerable;
 use crate::text::sentence::{Refusal, excerpt, sentence};
-use crate::text::warning::Warning;
 
 /// A query of a stored table.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
@@ -27,9 +26,6 @@ pub struct Request {
     /// The columns that order the rows which the query's own order leaves tied, and whether each one
     /// descends.
     pub then_sort: Vec<(String, bool)>,
-    /// The warnings about parameters that have no effect, for the result to repeat.
-    #[doc(hidden)]
-    pub warnings: Vec<Warning>,
     /// Limits it to some rows, which were chosen by their cells in the named columns.
     #[doc(hidden)]
     pub within: Option<(Vec<String>, RowSet)>,

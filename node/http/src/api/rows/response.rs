@@ -71,8 +71,7 @@ async fn run_and_respond(
     let mut response = match options.format {
         None => respond_with_page(&app, query, options, paging, parts).await?,
         Some(format) => {
-            let is_whole_table = query.request.warnings.is_empty()
-                && table_request.non_empty_pairs().all(|(name, _)| name == EDITION);
+            let is_whole_table = table_request.non_empty_pairs().all(|(name, _)| name == EDITION);
             let language = accepted_language(&parts.headers).unwrap_or(Language::English);
             let prepare = move || prepare_download(app, query, &table_request, format, language);
             let download = Arc::new(blocking_query(prepare).await?);
@@ -104,7 +103,7 @@ fn limited_request(
     options: RowOptions,
 ) -> ApiResult<Request> {
     let mut request = table_request.request(table)?;
-    request.warnings = table_request.ignored();
+    table_request.refuse_unusable()?;
 
     // Downloads and the results of SQL have all rows by default.
     let is_paged = options.format.is_none() && table.sql().is_none();

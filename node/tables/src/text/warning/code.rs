@@ -92,7 +92,6 @@ warning_codes! {
     Outdated = "outdated",
     OutdatedReader = "outdated-reader",
     OverlappingPeriods = "overlapping-periods",
-    ParameterIgnored = "parameter-ignored",
     Partial = "partial",
     PartialPeriod = "partial-period",
     PartialTable = "partial-table",
