@@ -11,6 +11,7 @@ mod comparison;
 mod dataset;
 #[cfg(feature = "fuzz")]
 pub(crate) mod fuzz;
+mod link;
 mod overview;
 mod reply;
 mod rows;

@@ -59,7 +59,8 @@ pub(super) struct Arguments {
 }
 
 pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, ToolError> {
-    let mut parameters = arguments.query.parameters()?;
+    let mut parameters = super::link::Link::read(&arguments.specification)?.filters;
+    parameters.extend(arguments.query.parameters()?);
     let comparison = [
         (COMPARED_AS, arguments.compared_as),
         (MEASURE, arguments.measure),

@@ -63,7 +63,9 @@ pub(super) struct Arguments {
 }
 
 pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, ToolError> {
-    let Arguments { location, column_offset } = arguments;
+    let Arguments { mut location, column_offset } = arguments;
+    // A description is that of the whole table.
+    location.follow_link()?;
     let view = location.view(&server.app).await?;
     let has_table = view.files.iter().any(DataFile::has_table);
     let files = view.files.iter().map(|file| describe_file(server, &view, file));

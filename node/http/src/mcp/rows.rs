@@ -382,8 +382,9 @@ pub(super) fn csv_urls(
 }
 
 pub(super) async fn run(server: &Server, arguments: Arguments) -> Result<Reply, ToolError> {
-    let Arguments { location, query, version } = arguments;
-    let parameters = query.parameters()?;
+    let Arguments { mut location, query, version } = arguments;
+    let mut parameters = location.follow_link()?;
+    parameters.extend(query.parameters()?);
     let view = location.view(&server.app).await?;
     let selection = location.find(&server.app, &view).await?;
     let target = selection.target.clone();

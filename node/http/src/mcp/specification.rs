@@ -154,7 +154,8 @@ pub(super) async fn get(server: &Server, arguments: GetArguments) -> Result<Repl
 
 pub(super) async fn query(server: &Server, arguments: QueryArguments) -> Result<Reply, ToolError> {
     let QueryArguments { specification, version, query } = arguments;
-    let parameters = query.parameters()?;
+    let mut parameters = super::link::Link::read(&specification)?.filters;
+    parameters.extend(query.parameters()?);
     let combined = find(server, &specification).await?;
     let table = OpenTable::from(Arc::clone(&combined));
     let page_path = format!("/specification/{}", combined.specification.id);

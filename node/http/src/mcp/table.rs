@@ -12,6 +12,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::arguments::{index_schema, string_schema};
+use super::link::Link;
 use super::reply::{LIST_BYTES_MAX, Reply, ToolError, excerpt, take_within_bytes};
 use crate::app::App;
 use crate::error::{ApiError, ApiResult, refused};
@@ -49,6 +50,22 @@ pub(super) struct Location {
 }
 
 impl Location {
+    /// Takes the file, the table and the edition from a link in `dataset`, unless they are given.
+    /// Returns the link's filters.
+    pub(super) fn follow_link(&mut self) -> Result<Vec<(String, String)>, ToolError> {
+        let link = Link::read(&self.dataset)?;
+        let names_other_file =
+            link.file.as_ref().is_some_and(|file| !self.file.is_empty() && *file != self.file);
+        if !names_other_file {
+            self.file = link.file.unwrap_or_else(|| self.file.clone());
+            self.table = self.table.or(link.table);
+            if self.edition.is_empty() {
+                self.edition = link.edition.unwrap_or_default();
+            }
+        }
+        Ok(link.filters)
+    }
+
     /// Returns the JSON Schemas of these arguments.
     pub(super) fn properties() -> Value {
         json!({
