@@ -208,8 +208,10 @@ impl Quoted {
     ) -> Result<Self, ApiError> {
         let Opened { sheet, frame, state, .. } =
             Box::pin(Opened::new(app, id, tab, request)).await?;
+        let mut shown_publishers = None;
         let (sheet, picture, cautions) = if tab == Some(Tab::Comparison) {
             let (sheet, compared) = Box::pin(Comparison::run(app, &frame, sheet, state)).await?;
+            shown_publishers = Some(compared.publishers);
             (Arc::new(sheet), compared.picture, compared.cautions)
         } else {
             let sheet = Arc::new(sheet);
@@ -225,7 +227,8 @@ impl Quoted {
         let app = app.clone();
         blocking(move || {
             let link = picture.cited_link(&frame, &sheet, "table");
-            let source = Source::new(&app, &frame, &sheet, cautions, link)?;
+            let source =
+                Source::new(&app, &frame, &sheet, cautions, link, shown_publishers.as_ref())?;
             Ok::<_, ApiError>(Self { frame, sheet, picture, source })
         })
         .await

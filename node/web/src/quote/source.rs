@@ -46,13 +46,14 @@ pub(super) struct Source {
 
 impl Source {
     /// Reads the disk. `cautions` are the warnings about the cells that the figure used, and `cited`
-    /// is the lasting link to it, if there is one.
+    /// is the lasting link to it, if there is one. A comparison credits only its `shown_publishers`.
     pub(super) fn new(
         app: &App,
         frame: &Frame,
         sheet: &TableView,
         cautions: Vec<String>,
         cited: Option<String>,
+        shown_publishers: Option<&BTreeSet<String>>,
     ) -> Result<Self, ApiError> {
         let language = frame.language;
         let outline = sheet.table.outline();
@@ -60,13 +61,17 @@ impl Source {
         let rows = app.tables.source("", &sheet.table)?.rows;
         let origins = rows.editions.into_iter().map(|edition| edition.origin);
         source.datasets = origins.map(|origin| (origin.publisher, origin.dataset)).collect();
+        if let Some(shown) = shown_publishers {
+            source.datasets.retain(|name, _| shown.contains(name));
+        }
         // A figure that is filtered to one publisher credits only that publisher.
         if source.datasets.contains_key(sheet.parameter(PUBLISHER)) {
             source.datasets.retain(|name, _| name == sheet.parameter(PUBLISHER));
         }
 
         let publishers = names(frame, &source.datasets.keys().map(String::as_str).collect());
-        let page_url = sheet.quote_path().and_then(|path| frame.absolute(path)).unwrap_or_default();
+        let mut page_url =
+            sheet.quote_path().and_then(|path| frame.absolute(path)).unwrap_or_default();
         let link = cited.unwrap_or_else(|| sheet.link_with(frame, None));
         source.link = frame.absolute(&link).unwrap_or(link);
 
@@ -79,7 +84,9 @@ impl Source {
                 source.describe_merged_files(app, frame, merged, &publishers)?
             }
             Origin::Combined(combined) => {
-                let as_of = source.describe_combined(frame, combined, &publishers, &page_url);
+                let as_of = source.describe_combined(frame, combined, &publishers);
+                // No other link leads to the same selection.
+                page_url.clone_from(&source.link);
                 let all_warnings = combined.warnings.iter();
                 warnings.extend(
                     all_warnings.filter(|warning| warning.is(WarningCode::NoLicence)).cloned(),
@@ -129,13 +136,12 @@ impl Source {
         frame: &Frame,
         combined: &CombinedTable,
         publishers: &str,
-        page_url: &str,
     ) -> String {
         let day = Day::of(combined.as_of.unwrap_or_else(now));
         let as_of = format!(". {} {}", frame.text(msg::AS_OF), day.long(frame.language));
         self.id = combined.specification.id.to_string();
         self.heading = truncate(&combined.specification.title);
-        self.citation = format!("{publishers}. {}{as_of}. {page_url}", self.heading);
+        self.citation = format!("{publishers}. {}{as_of}. {}", self.heading, self.link);
         self.warnings = gaps(frame, combined);
         as_of
     }

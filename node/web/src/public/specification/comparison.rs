@@ -61,6 +61,8 @@ pub(crate) struct Comparison {
     pub(crate) picture: Picture,
     /// The warnings that travel with the figure when it is quoted.
     pub(crate) cautions: Vec<String>,
+    /// The publishers that have a figure in it.
+    pub(crate) publishers: BTreeSet<String>,
 }
 
 /// Returns the columns of amounts, the likeliest first.
@@ -125,7 +127,9 @@ impl Comparison {
             let mut compared = Self::new(&mut sheet, &source, relation)?;
             if let Some(view) = compared.view(&frame, &source, &sheet) {
                 let picture = view.picture(state)?;
+                let publishers = view.figures.all.iter().map(|bar| bar.publisher.clone()).collect();
                 compared.cautions = view.cautions();
+                compared.publishers = publishers;
                 compared.picture = picture;
             }
             Ok::<_, TableError>((sheet, compared))
@@ -165,6 +169,7 @@ impl Comparison {
             figures: figures.transpose()?,
             picture: Picture::default(),
             cautions: Vec::new(),
+            publishers: BTreeSet::new(),
             measure,
             relation,
         })
@@ -505,13 +510,26 @@ impl View<'_> {
         }
     }
 
-    /// Names the publishers that take part, but have no matching rows.
-    fn unmatched_publishers(&self) -> Html {
-        let frame = self.frame;
+    /// Returns the publishers that take part, but have no matching rows.
+    fn unmatched(&self) -> BTreeSet<&str> {
         let mut unmatched = publishers(self.source);
         for bar in &self.figures.all {
             unmatched.remove(bar.publisher.as_str());
         }
+        unmatched
+    }
+
+    /// Names them, for a figure that is shown without this page.
+    fn unmatched_text(&self) -> Option<String> {
+        let unmatched = self.unmatched();
+        let label = self.frame.text(msg::NO_MATCHES_FROM);
+        let names = listed(self.frame, unmatched.iter().copied(), super::NAMED_MAX);
+        (!unmatched.is_empty()).then(|| format!("{label}: {names}."))
+    }
+
+    fn unmatched_publishers(&self) -> Html {
+        let frame = self.frame;
+        let unmatched = self.unmatched();
         html! {
             @if !unmatched.is_empty() {
                 details.remarks #unmatched open[unmatched.len() <= super::NAMED_MAX] {

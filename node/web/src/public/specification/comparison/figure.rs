@@ -82,7 +82,7 @@ impl super::View<'_> {
             figures.basis.periods.differ().then(|| frame.text(msg::PERIODS_DIFFER).to_owned());
         let warnings =
             figures.basis.warnings.iter().map(|warning| reading::message(frame, &warning.message));
-        periods.into_iter().chain(warnings).collect()
+        self.unmatched_text().into_iter().chain(periods).chain(warnings).collect()
     }
 
     pub(super) fn picture(&self, state: MapState) -> Result<Picture, QueryError> {
