@@ -83,6 +83,7 @@ mod replicas;
 mod requests;
 mod restrictions;
 mod roles;
+mod safe_defaults;
 mod schema_pages;
 mod second_time;
 mod share;

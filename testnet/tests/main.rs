@@ -41,6 +41,7 @@ mod smoke;
 #[cfg(unix)]
 mod socket;
 mod stories;
+mod takedowns;
 mod tidy;
 mod upgrade;
 mod values;

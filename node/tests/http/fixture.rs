@@ -414,6 +414,7 @@ fn live() -> Live {
     };
 
     Live {
+        withholds_files: false,
         root: Digest::from_bytes([5; 32]),
         node: NodeId::from_bytes([7; 32]),
         addresses: vec!["/ip4/192.0.2.1/tcp/4801/p2p/12D3KooWSelf".to_owned()],

@@ -30,6 +30,11 @@ pub fn dataset_version(record: &RecordId, files: &[DataFile]) -> String {
 }
 
 impl Precondition {
+    /// Returns whether it names a version, which shows that the request means the published entry.
+    pub(super) const fn names_a_version(&self) -> bool {
+        self.one_of.is_some()
+    }
+
     /// Requires that the entry still has this record, or without one that it does not exist.
     pub fn unchanged(record: Option<RecordId>) -> Self {
         match record {

@@ -99,8 +99,7 @@ impl Cursor {
         let matching_rows = rows.count();
         let left_out = scan.count_left_out(&row_query)?;
 
-        let mut warnings = request.warnings.clone();
-        warnings.extend(scan.filter_warnings(&row_query, matching_rows)?);
+        let mut warnings = Vec::from_iter(scan.filter_warnings(&row_query, matching_rows)?);
         let mut warnings_about_table = Use::of_request(scan, request, &rows).warnings(scan);
 
         let mut totals = Vec::new();
