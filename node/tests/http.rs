@@ -160,14 +160,14 @@ async fn send_as_operator(
     method: &str,
     path: &str,
     media_type: &str,
-    body: &str,
+    body: &(impl AsRef<[u8]> + ?Sized),
 ) -> Answer {
     let request = Request::builder()
         .method(method)
         .uri(path)
         .header(header::AUTHORIZATION, format!("Bearer {TOKEN}"))
         .header(header::CONTENT_TYPE, media_type)
-        .body(Body::from(body.to_owned()))
+        .body(Body::from(body.as_ref().to_vec()))
         .unwrap();
     send(&node.router, request).await
 }
@@ -205,7 +205,7 @@ async fn withdraw_dataset(node: &Node, id: &str) {
 
 /// Removes a file from a dataset. The status must be 204.
 async fn remove_file(node: &Node, dataset: &str, name: &str) {
-    let path = format!("/api/v1/datasets/{dataset}/files?name={name}");
+    let path = format!("/api/v1/datasets/{dataset}/files?name={name}&trash=false");
     let answer = request_as_operator(node, "DELETE", &path).await;
     assert_eq!(answer.status, StatusCode::NO_CONTENT, "{}", answer.text());
 }
@@ -423,6 +423,7 @@ async fn the_same_import_twice_changes_nothing() {
 #[tokio::test]
 async fn an_import_withdraws_missing_datasets_and_a_dry_run_only_reports_them() {
     let node = node_with_catalogues();
+    import_turtle(&node, OWN).await;
     // Of the three published records, the dataset "Badplatser" gets a new IRI.
     let catalogue = OWN.replace("bad>", "badet>");
 

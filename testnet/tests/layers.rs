@@ -45,7 +45,7 @@ const TABLES: &str = "limits text schema model store read query chart map write 
 /// The subsystems of `dela-core`. Each may import only those before it.
 const CORE: &str = "erased tasks telemetry control policy identity fetch oidc sandbox membership \
                     links query files values publish replicas basis combined tables link_checker harvest \
-                    jobs site ops config usage federation driver reports resume lib";
+                    jobs site ops config usage federation driver reports resume carry_over lib";
 
 /// The top-level modules of `dela-http`. Each may import only those before it.
 const HTTP: &str = "error url paths limits connection request response session access app \

@@ -6,7 +6,6 @@ use std::io;
 use std::path::Path;
 
 use dela_os::data_folder::went_back::WentBack;
-use dela_protocol::id::AgencyId;
 use dela_store::Removals;
 
 use crate::publish::carry_over_states;
@@ -15,15 +14,16 @@ use crate::{identity, policy};
 
 /// Adds the removals, redaction rules, hidden entries and blocked agencies of the data folder `replaced`
 /// to the backup that is unpacked in `restored`. Returns whether those are all that the agency has made.
-pub fn carry_over(replaced: &Path, restored: &Path, agency: &AgencyId) -> io::Result<bool> {
+pub fn carry_over(replaced: &Path, restored: &Path) -> io::Result<bool> {
+    let agency = identity::stated(restored).map_err(io::Error::other)?;
     // The key statements may be the damaged part, and the rest of the folder is then still the agency's.
     let stated = identity::stated(replaced).map(|stated| stated.id()).ok();
-    if stated.is_some_and(|stated| stated != *agency) {
+    if stated.is_some_and(|stated| stated != agency.id()) {
         return Ok(false);
     }
 
-    let has_all_removals = Removals::carry_over(replaced, restored, agency)?;
-    let has_all_rules = carry_over_states(replaced, restored)?;
+    let (has_all_rules, superseded) = carry_over_states(replaced, restored)?;
+    let has_all_removals = Removals::carry_over(replaced, restored, &agency, &superseded)?;
     let has_all_lists = carry_over_lists(replaced, restored).is_ok();
     // A folder that was itself restored may be waiting for its own removals.
     let knew_all = WentBack::read(replaced).is_ok_and(|flag| !flag.withholds_files);

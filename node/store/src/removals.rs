@@ -22,7 +22,7 @@ use dela_protocol::id::{AgencyId, Digest, EntityId, FileId};
 use dela_protocol::limits::{REMOVAL_AGENCIES_MAX, REMOVALS_MAX};
 use dela_protocol::record::{Position, Record, RecordKind};
 use dela_protocol::removal::wire::Kind;
-use dela_protocol::removal::{Exposure, RemovalSet};
+use dela_protocol::removal::{Exposure, Removal, RemovalSet};
 use dela_protocol::time::Timestamp;
 use parking_lot::Mutex;
 
@@ -121,18 +121,20 @@ impl Removals {
         Ok(with_retractions.or(removals))
     }
 
-    /// Adds the removals in the data folder `from` to those in `to`. No node may run on either. Returns
-    /// whether all those of the agency `own` were intact.
-    pub fn carry_over(from: &Path, to: &Path, own: &AgencyId) -> io::Result<bool> {
+    /// Adds the removals in the data folder `from`, and `further` ones by the agency `own`, to those in `to`.
+    /// No node may run on either. Returns whether all those of `own` were intact.
+    pub fn carry_over(from: &Path, to: &Path, own: &Agency, further: &[Removal]) -> io::Result<bool> {
         let target =
             Self { folder: to.join(FOLDER), state: Mutex::new(load_state(&to.join(FOLDER))?) };
         let source = load_state(&from.join(FOLDER))?;
         for (id, StoredSet { set, .. }) in source.sets {
             target
-                .change(set.agency(), |stored| stored.absorb(RemovalSet::clone(&set), id == *own));
+                .change(set.agency(), |stored| stored.absorb(RemovalSet::clone(&set), id == own.id()));
         }
+        target.change(own, |set| further.iter().for_each(|removal| set.add_own(*removal)));
         target.save()?;
 
+        let own = own.id();
         let is_damaged =
             |suffix| damage::is_set_aside(&from.join(FOLDER).join(format!("{own}{suffix}")));
         Ok(!is_damaged("") && !is_damaged(RETRACTIONS))

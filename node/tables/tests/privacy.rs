@@ -640,8 +640,8 @@ fn rows_that_a_schema_skips_are_still_checked() {
 }
 
 #[test]
-fn digits_in_a_url_only_get_a_warning() {
-    for digits in [IDENTITY_NUMBER, "1212121212"] {
+fn bare_digits_in_a_url_only_get_a_warning() {
+    for digits in ["191212121212", "1212121212"] {
         let url = format!("https://example.org/bilder/{digits}.jpg");
         for (file, name) in [
             (format!("namn;bild\nParken;{url}\n"), "a.csv"),
@@ -655,12 +655,20 @@ fn digits_in_a_url_only_get_a_warning() {
 
 #[test]
 fn digits_that_also_stand_outside_their_url_are_a_finding() {
-    for digits in [IDENTITY_NUMBER, "1212121212"] {
+    for digits in ["191212121212", "1212121212"] {
         let url = format!("https://example.org/bilder/{digits}.jpg");
 
         assert_finding(format!("namn;bild\n{digits};{url}\n"), "a.csv", "“namn”");
         assert_finding(format!("namn;bild\nParken;{url} {digits}\n"), "a.csv", "“bild”");
     }
+}
+
+#[test]
+fn a_number_with_a_dash_is_a_finding_in_a_url_too() {
+    let file = format!("namn;bild\nA;https://provby.example/{IDENTITY_NUMBER}.jpg\n");
+    let tables = dela_tables::read(file.as_bytes(), dela_tables::Hint::default());
+
+    assert_eq!(dela_tables::check_privacy(file.as_bytes(), "a.csv", &tables).findings.len(), 1);
 }
 
 #[test]

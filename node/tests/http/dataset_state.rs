@@ -240,7 +240,7 @@ async fn a_dataset_stays_withdrawn_if_one_of_its_files_needs_a_review() {
 }
 
 #[tokio::test]
-async fn a_backup_brings_back_a_trashed_file_but_no_erased_one() {
+async fn a_backup_brings_every_removed_file_back_to_the_trash() {
     let ledger = Ledger::new().await;
     for (name, seed) in [("a.csv", 0), ("b.csv", 1), ("c.csv", 2)] {
         ledger.upload(name, &sample_table(20, seed)).await;
@@ -249,13 +249,14 @@ async fn a_backup_brings_back_a_trashed_file_but_no_erased_one() {
 
     // `a.csv` is trashed, `b.csv` is erased, and `c.csv` is trashed and then erased.
     ledger.move_to_trash("a.csv").await;
-    ledger.delete("/files?name=b.csv").await;
+    ledger.delete("/files?name=b.csv&trash=false").await;
     ledger.move_to_trash("c.csv").await;
     let erased = request_as_operator(&ledger.node, "DELETE", "/api/v1/trash/c.csv").await;
     assert_eq!(erased.status, 200);
 
     ledger.restore_backup(&backup).await;
-    assert_eq!(ledger.trash().await, json!([["a.csv", "removed"]]));
+    let all = json!([["c.csv", "removed"], ["b.csv", "removed"], ["a.csv", "removed"]]);
+    assert_eq!(ledger.trash().await, all);
     assert_eq!(ledger.node.files_in("files"), 0);
 
     let restored = ledger.restore_from_trash("a.csv").await;

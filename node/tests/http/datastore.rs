@@ -253,7 +253,7 @@ async fn a_dump_has_the_rows_in_each_format() {
     let store = Datastore::with("Namn;Yta (km2)\n=Ö & <å>, väst;1,5\nHavet;\nÅn;20\n").await;
 
     let csv = store.dump("").await;
-    let lines = "_id,Namn,Yta (km2)\r\n1,\"=Ö & <å>, väst\",1.5\r\n2,Havet,\r\n3,Ån,20\r\n";
+    let lines = "_id,Namn,Yta (km2)\r\n1,\"'=Ö & <å>, väst\",1.5\r\n2,Havet,\r\n3,Ån,20\r\n";
     assert_eq!(csv.text(), lines);
     assert_eq!(csv.header("x-total-count"), "3");
     assert!(csv.header("content-disposition").ends_with(&format!("{}.csv", store.id)));

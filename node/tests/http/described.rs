@@ -149,7 +149,9 @@ async fn every_parameter_value_in_the_openapi_description_is_accepted() {
     let mut requests_sent = 0;
     for (template, operation) in get_operations(&description) {
         let needs_token = operation.get("security").is_some();
-        for query in described_queries(&description, operation) {
+        // `filters` stands for the parameters that are named after columns.
+        let queries = described_queries(&description, operation).into_iter();
+        for query in queries.filter(|query| query != "filters=") {
             let path = format!("{}?{query}", examples.fill_in(template));
             let answer = if needs_token {
                 request_as_operator(&node, "GET", &path).await

@@ -64,7 +64,7 @@ async fn a_compressed_edition_behaves_like_any_other() {
 
 async fn assert_old_edition_is_current_after_deleting(node: &Node, id: &str, newest: FileId) {
     let dataset = format!("/api/v1/datasets/{id}");
-    let edition = format!("{dataset}/files?name=a.csv&edition={newest}");
+    let edition = format!("{dataset}/files?name=a.csv&edition={newest}&trash=false");
     let deletion = request_as_operator(node, "DELETE", &edition).await;
     assert!(deletion.status.is_success());
 

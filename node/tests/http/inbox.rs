@@ -97,15 +97,19 @@ async fn every_field_is_checked_for_personal_data_before_a_message_is_published(
         ("answer", "Call 070-174 06 05"),
     ] {
         let stopped = message.publish_without_text(&[(field, personal_data)]).await;
-        assert_contains_all(&stopped.text(), &["confirm that it may be public", personal_data]);
+        let has_number = personal_data.contains(IDENTITY_NUMBER);
+        let advice = if has_number { "number. Remove it." } else { "confirm that it may be public" };
+        assert_contains_all(&stopped.text(), &[advice, personal_data]);
     }
     let declined = message.publish_without_text(&[("state", "declined")]).await;
     assert_contains(&declined.text(), "cannot be published");
     assert_eq!(node.index.own_position().unwrap(), position_before, "nothing was signed");
 
-    let publish_with_confirmation = [("deed", "own"), ("anyway", "yes")];
-    message.submit(&publish_with_confirmation).await;
-    assert_contains(&public_notes(&node).await, IDENTITY_NUMBER);
+    message.publish_without_text(&[("text", IDENTITY_NUMBER), ("anyway", "yes")]).await;
+    assert_eq!(node.index.own_position().unwrap(), position_before, "no confirmation allows it");
+
+    message.publish_without_text(&[("text", "prov@provby.example"), ("anyway", "yes")]).await;
+    assert_contains(&public_notes(&node).await, "prov@provby.example");
 }
 
 #[tokio::test]

@@ -335,7 +335,7 @@ impl FileJob {
     }
 
     async fn remove_file(&self, name: &str) {
-        self.send("DELETE", &format!("/files?name={name}"), "").await;
+        self.send("DELETE", &format!("/files?name={name}&trash=false"), "").await;
     }
 
     async fn remove_file_for_personal_data(&self, name: &str) {

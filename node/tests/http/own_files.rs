@@ -514,7 +514,7 @@ async fn import_beaches_and_read_links(node: &Node, properties: &[&str]) {
 }
 
 #[tokio::test]
-async fn files_from_links_follow_their_dataset_at_once_and_skip_the_trash() {
+async fn files_from_links_follow_their_dataset_at_once_and_use_the_trash() {
     let node = empty_node();
     let site = Site::start();
     site.serve("/prover.csv", "text/csv", OLD_EDITION);

@@ -280,18 +280,18 @@ pub(super) async fn try_remove_file(node: &Node, dataset: &impl Display, query: 
 
 /// Removes the file with this name, which options may follow. The status must be 204.
 pub(super) async fn remove_file(node: &Node, dataset: &impl Display, name: &str) {
-    let answer = try_remove_file(node, dataset, &format!("name={name}")).await;
+    let answer = try_remove_file(node, dataset, &format!("name={name}&trash=false")).await;
     assert_status(&answer, StatusCode::NO_CONTENT);
 }
 
-/// Removes one edition of a file. The status must be 204.
+/// Erases one edition of a file. The status must be 204.
 pub(super) async fn remove_edition(
     node: &Node,
     dataset: &impl Display,
     name: &str,
     edition: FileId,
 ) {
-    remove_file(node, dataset, &format!("{name}&edition={edition}")).await;
+    remove_file(node, dataset, &format!("{name}&edition={edition}&trash=false")).await;
 }
 
 /// Returns the path at which the node stores its own file with this content.

@@ -61,7 +61,7 @@ async fn the_form_creates_a_new_dataset_beside_a_withdrawn_namesake() {
         let form = super::share::bicycle_dataset_form();
         let preview = browser.submit("/share/dataset?lang=sv", &form).await;
         browser.publish_preview(&preview).await;
-        find_dataset_id(&node, form[0].1).await
+        find_dataset_id(&node, &form[0].1.replace(' ', "+")).await
     };
 
     let first = create().await;
@@ -82,7 +82,8 @@ async fn a_workbook_loses_its_authors_under_any_name() {
     let id = find_dataset_id(&node, "badplatser").await;
 
     let bytes = workbook.save_to_buffer().unwrap();
-    try_put_file(&node, &id, "name=export", "application/octet-stream", bytes).await;
+    let path = format!("/api/v1/datasets/{id}/files?name=export");
+    send_as_operator(&node, "POST", &path, "application/octet-stream", &bytes).await;
 
     let public = get(&node, &format!("/dataset/{id}/file/export")).await;
     let mut archive = zip::ZipArchive::new(Cursor::new(public.body)).unwrap();

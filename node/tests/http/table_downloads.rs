@@ -78,7 +78,7 @@ async fn rows_are_grouped_and_summed_with_their_totals() {
     assert_contains(first_group.header("link"), "_after=1");
 
     let csv = get_page(&node, &format!("{by_supplier}&_format=csv")).await;
-    assert_eq!(csv, "Leverantör,Belopp__sum,__count\r\n=Alfa,0.30,2\r\nBeta,1200.50,1\r\n");
+    assert_eq!(csv, "Leverantör,Belopp__sum,__count\r\n'=Alfa,0.30,2\r\nBeta,1200.50,1\r\n");
 
     let ungrouped = get_json(&node, &rows).await;
     assert_eq!(ungrouped.get("matching_rows"), None);

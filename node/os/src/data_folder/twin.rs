@@ -103,7 +103,7 @@ mod tests {
         }
 
         assert_eq!(Provenance::read(original.path()).unwrap(), Provenance::Original);
-        assert_eq!(Provenance::read(copy.path()).unwrap(), Provenance::Copy);
+        assert_eq!(Provenance::read(copy.path()).unwrap(), Provenance::Held);
 
         Provenance::Original.write(copy.path()).unwrap();
         assert_eq!(Provenance::read(copy.path()).unwrap(), Provenance::Original);

@@ -68,7 +68,8 @@ impl Call {
         summed_terms.retain(|term| function == Function::Sum && !term.is_empty());
 
         // A row for which a summed `CASE` gives 0 adds nothing, however often it is repeated.
-        let has_value = if function == Function::Sum && matches!(value, Expr::Case(_)) {
+        let uncast = if let Expr::Cast(cast) = &value { &*cast.expr } else { &value };
+        let has_value = if function == Function::Sum && matches!(uncast, Expr::Case(_)) {
             value.not_eq(lit(0))
         } else {
             value.is_not_null()

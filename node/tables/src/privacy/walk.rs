@@ -180,6 +180,10 @@ impl<'a> Walk<'a> {
     fn search_pdf(&mut self, bytes: &[u8], part: &SearchedFile<'_>) {
         let content = match super::pdf::read(bytes) {
             Ok(content) => content,
+            // Without streams, nothing in it is compressed.
+            Err(_) if memchr::memmem::find(bytes, b"stream").is_none() => {
+                return self.search_unknown_format(bytes, part);
+            }
             Err(gap) => {
                 self.search_binary_strings(bytes, part);
                 return self.log.add_gap(&part.place, gap);

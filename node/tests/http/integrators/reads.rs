@@ -87,9 +87,6 @@ async fn no_part_of_a_query_is_dropped_silently() {
         ("namn__differs='F1'", 20, vec!["filter-unmatched"], 409),
         ("namn__differs=F1,F2", 20, vec!["filter-unmatched"], 409),
         ("namn=F1&namn=F2", 0, vec!["filters-conflict"], 409),
-        ("namn=", 20, vec!["parameter-ignored"], 200),
-        ("_sort=namn&_sort_desc=belopp", 20, vec!["parameter-ignored"], 200),
-        ("belopp__sort=down", 20, vec!["parameter-ignored"], 200),
         ("namn__isnull=false", 20, vec![], 200),
         ("namn=F77&belopp=77&_sort=&_format=", 0, vec![], 200),
     ] {

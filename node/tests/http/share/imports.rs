@@ -95,9 +95,9 @@ async fn a_shrinking_catalogue_needs_confirmation_and_a_changed_one_is_previewed
     browser.post(CONFIRM_IMPORT, &[("keep", "yes")]).await;
     assert_eq!(count_datasets(&node).await, 11);
 
-    // Another client publishes a dataset between the preview and the confirmation.
+    // Another client imports a dataset between the preview and the confirmation.
     preview_import(&browser, "m.ttl", &only_one_of_ten).await;
-    post_turtle(&node, "/api/v1/datasets", &dataset(77)).await;
+    post_turtle(&node, "/api/v1/imports?add_only", &dataset(77)).await;
     let new_preview = browser.submit(CONFIRM_IMPORT, &[("allow_shrink", "yes")]).await;
     assert_contains(&new_preview, "Your catalogue has changed since");
     assert_eq!(count_datasets(&node).await, 12);

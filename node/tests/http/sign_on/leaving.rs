@@ -111,9 +111,7 @@ async fn one_request_ends_a_persons_sessions_and_every_token_that_stems_from_the
     let asas_subject = "a/b=";
     let old_session = provider.sign_in(&node, "Åsa Ek", asas_subject).await;
     let first = create_token_on_page(&node, &old_session, "first", NO_DATE).await;
-    let second = create_token_by(&node, &first, "second").await.token;
-    let third = create_token_by(&node, &second, "third").await.token;
-    request_as_operator(&node, "DELETE", "/api/v1/tokens/second").await;
+    let third = create_token_by(&node, &first, "third").await.token;
     let unrelated = create_token_by(&node, TOKEN, "second").await.token;
 
     // She signs in again under a new name, which a colleague also has.

@@ -18,6 +18,7 @@ use dela_os::data_folder::{self, damage};
 use dela_os::disk;
 use dela_os::state_file::{self, StateFile, StateFileError, Stored};
 use dela_protocol::id::{EntityId, FileId};
+use dela_protocol::removal::Removal;
 use parking_lot::Mutex;
 
 use super::records::RecordStamp;
@@ -121,15 +122,16 @@ pub(crate) fn peek(data: &Path, dataset: &str) -> Result<DatasetState, StateFile
 }
 
 /// Adds the rules and restrictions in the states of the data folder `from` to those in `to`. No node may
-/// run on either. Returns whether all could be read.
-pub(crate) fn carry_over(from: &Path, to: &Path) -> io::Result<bool> {
+/// run on either. Returns whether all could be read, and the removals that the new rules require.
+pub(crate) fn carry_over(from: &Path, to: &Path) -> io::Result<(bool, Vec<Removal>)> {
+    let mut removals = Vec::new();
     let mut is_whole = true;
     for path in list_folder(&from.join(data_folder::DATASETS))? {
         let name = path.file_name().unwrap_or_default();
-        if name.to_string_lossy().parse::<EntityId>().is_err() {
+        let Ok(dataset) = name.to_string_lossy().parse::<EntityId>() else {
             is_whole &= !name.to_string_lossy().ends_with(damage::DAMAGED);
             continue;
-        }
+        };
         let Ok(later) = JOURNAL.peek(&path) else {
             is_whole = false;
             continue;
@@ -140,14 +142,14 @@ pub(crate) fn carry_over(from: &Path, to: &Path) -> io::Result<bool> {
             JOURNAL.read(&target)?.present().unwrap_or_else(|| Journal::new(State::default()));
         let before = journal.state().clone();
         journal.import(|state| {
-            state.carry_over(later.state());
+            removals.extend(state.carry_over(later.state(), dataset, dela_os::clock::now()));
             Ok::<_, io::Error>(())
         })?;
         if *journal.state() != before {
             JOURNAL.write(&target, &journal)?;
         }
     }
-    Ok(is_whole)
+    Ok((is_whole, removals))
 }
 
 impl StateStore {

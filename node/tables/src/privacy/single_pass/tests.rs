@@ -85,7 +85,7 @@ fn a_number_that_no_cell_shows_is_found_by_the_second_pass() {
 #[test]
 fn numbers_in_urls_and_embedded_files_are_still_warned_of() {
     for last_line in
-        ["21;https://provby.example/19121212-1212;1,00\n", "21;data:image/png;base64,AAAA\n"]
+        ["21;https://provby.example/191212121212;1,00\n", "21;data:image/png;base64,AAAA\n"]
     {
         assert_eq!(check(&ledger(last_line)).report.warnings.len(), 1, "{last_line}");
     }
