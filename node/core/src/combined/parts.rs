@@ -33,6 +33,7 @@ use crate::files::availability::servable_editions;
 use crate::files::cache::CacheError;
 use crate::files::tables::instructions;
 use crate::publish::storage::edition_files::{EditionError, SharedEdition};
+use crate::sandbox::ReadError;
 use crate::sandbox::conform::{TableOutcome, Task, read_outcomes};
 use crate::tasks::{Backoff, spawn_blocking};
 
@@ -481,7 +482,7 @@ impl PartJob {
             return Ok(None);
         }
         if contents.is_interrupted {
-            return Err(Absence::Unreadable);
+            return Err(Absence::Pending);
         }
         Ok(Some(file))
     }
@@ -493,7 +494,12 @@ impl PartJob {
 
         let sandbox = self.services.files.publisher.readers();
         let conformed = sandbox.conform(&self.task, tables, draft.path());
-        conformed.await.map_err(|error| self.log_failure(&error))?;
+        conformed.await.map_err(|error| match error {
+            ReadError::NotStarted(cause) if cause.kind() == io::ErrorKind::InvalidData => {
+                Absence::Unreadable
+            }
+            error => self.passing_failure(&error),
+        })?;
         self.services.parts_made.fetch_add(1, Ordering::Relaxed);
 
         self.blocking(move |job| job.seal_and_record(&draft)).await?;
@@ -504,18 +510,18 @@ impl PartJob {
     fn draft_with_room(&self, bytes: u64) -> Result<Draft, Absence> {
         self.demand_room(Sizes { file_bytes: bytes, report_bytes: 0 })?;
         if !self.services.has_room(bytes) {
-            self.entry.delete_standby().map_err(|error| self.log_failure(&error))?;
+            self.entry.delete_standby().map_err(|error| self.passing_failure(&error))?;
         }
         self.services.make_room(&self.entry, bytes).map_err(|shortage| match shortage {
             Shortage::Temporary => Absence::Pending,
             Shortage::Lasting => Absence::TooLarge,
         })?;
-        self.entry.folder.draft().map_err(|error| self.log_failure(&error))
+        self.entry.folder.draft().map_err(|error| self.passing_failure(&error))
     }
 
     fn seal_and_record(&self, draft: &Draft) -> Result<(), Absence> {
         let sealed = self.entry.folder.seal(draft, &self.file.key, PART);
-        let part = sealed.and_then(Part::read).map_err(|error| self.log_failure(&error))?;
+        let part = sealed.and_then(Part::read).map_err(|error| self.passing_failure(&error))?;
         self.record(part)
     }
 
@@ -548,19 +554,25 @@ impl PartJob {
                 match error.kind() {
                     io::ErrorKind::NotFound => Absence::Pending,
                     io::ErrorKind::FileTooLarge | io::ErrorKind::StorageFull => Absence::TooLarge,
-                    _ => self.log_failure(error),
+                    _ => self.passing_failure(error),
                 }
             }
             EditionError::Cache(_) | EditionError::Reading => Absence::Pending,
-            other => self.log_failure(other),
+            EditionError::NoTable(..) => Absence::Unreadable,
+            other => self.passing_failure(other),
         }
     }
 
-    fn log_failure(&self, error: &dyn std::error::Error) -> Absence {
+    /// Returns the reason for a failure of the machine, which says nothing about the file.
+    fn passing_failure(&self, error: &dyn std::error::Error) -> Absence {
         let dataset = self.file.named.dataset;
         let name = self.file.name.as_str();
-        tracing::warn!(%error, %dataset, name, "cannot add a file to a combined table");
-        Absence::Unreadable
+        tracing::warn!(%error, %dataset, name, "cannot add a file to a combined table yet");
+        if self.services.free_bytes_if_short(self.file.bytes).is_some() {
+            return Absence::LowDisk;
+        }
+        self.services.failures.fetch_add(1, Ordering::Relaxed);
+        Absence::Pending
     }
 
     async fn blocking<T: Send + 'static>(
@@ -568,7 +580,7 @@ impl PartJob {
         work: impl FnOnce(&Self) -> Result<T, Absence> + Send + 'static,
     ) -> Result<T, Absence> {
         let job = Arc::clone(self);
-        spawn_blocking(move || work(&job)).await.unwrap_or(Err(Absence::Unreadable))
+        spawn_blocking(move || work(&job)).await.unwrap_or(Err(Absence::Pending))
     }
 }
 

@@ -207,9 +207,8 @@ impl Sandbox {
                 let output = ChecksumWriter::new(File::create(to).map_err(not_started)?);
                 trailer::write(&[TableOutcome::TooLarge], output).map_err(not_started)
             }
-            Some(WorkerExit::Killed | WorkerExit::Bug) => {
-                Err(not_started(io::Error::other("the worker ended without a result")))
-            }
+            Some(WorkerExit::Killed) => Err(not_started(io::ErrorKind::Interrupted.into())),
+            Some(WorkerExit::Bug) => Err(not_started(io::ErrorKind::InvalidData.into())),
         }
     }
 }
