@@ -123,13 +123,19 @@ impl Removals {
 
     /// Adds the removals in the data folder `from`, and `further` ones by the agency `own`, to those in `to`.
     /// No node may run on either. Returns whether all those of `own` were intact.
-    pub fn carry_over(from: &Path, to: &Path, own: &Agency, further: &[Removal]) -> io::Result<bool> {
+    pub fn carry_over(
+        from: &Path,
+        to: &Path,
+        own: &Agency,
+        further: &[Removal],
+    ) -> io::Result<bool> {
         let target =
             Self { folder: to.join(FOLDER), state: Mutex::new(load_state(&to.join(FOLDER))?) };
         let source = load_state(&from.join(FOLDER))?;
         for (id, StoredSet { set, .. }) in source.sets {
-            target
-                .change(set.agency(), |stored| stored.absorb(RemovalSet::clone(&set), id == own.id()));
+            target.change(set.agency(), |stored| {
+                stored.absorb(RemovalSet::clone(&set), id == own.id());
+            });
         }
         target.change(own, |set| further.iter().for_each(|removal| set.add_own(*removal)));
         target.save()?;
@@ -331,6 +337,20 @@ impl Removals {
     /// Schedules the erasure of an agency's removed editions.
     pub fn mark(&self, agency: AgencyId, exposure: Exposure) {
         self.state.lock().mark(agency, exposure);
+    }
+
+    /// Schedules a prompt erasure if an edition was removed as personal data, and none is under way.
+    pub fn hasten(&self, agency: &AgencyId, file: &FileId) {
+        let Some(set) = self.of(agency) else { return };
+        let is_under_way = self.state.lock().urgency(agency) == Some(Urgency::Prompt);
+        if !is_under_way
+            && set.removals().any(|removal| removal.file == *file && removal.is_personal_data)
+        {
+            let mut exposure = Exposure::default();
+            exposure.files.insert(*file);
+            exposure.is_personal_data = true;
+            self.mark(*agency, exposure);
+        }
     }
 
     /// Returns the agencies whose records await erasure.

@@ -186,6 +186,17 @@ impl<'a> ErasureCheck<'a> {
         }
     }
 
+    /// Removals are confirmed in order, so one of personal data must not wait behind one that waits
+    /// for the next day's rewrite.
+    fn hasten_personal_data(&self, files: &[FileId]) {
+        let removals = self.shared.index.reader().removals();
+        if self.has_reached_position && !self.is_out {
+            for file in files.iter().skip_while(|file| self.is_erased(file)) {
+                removals.hasten(self.agency, file);
+            }
+        }
+    }
+
     fn are_old_records_gone(&self, has_catalogue: bool) -> bool {
         let removals = self.shared.index.reader().removals();
         if self.is_out {
@@ -363,6 +374,7 @@ impl Shared {
         files: &[FileId],
     ) -> Vec<Reply> {
         let erasure = ErasureCheck::new(self, agency, position);
+        erasure.hasten_personal_data(files);
         listings::refresh_for_peer(self);
         // A download moves from there into its folder, so the downloads are read first.
         let Ok(partials) = self.storage.partials() else {
