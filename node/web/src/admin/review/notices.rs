@@ -171,12 +171,18 @@ pub(super) fn consent(form: &Form<'_>, is_answer_missing: bool) -> Html {
 }
 
 /// Returns the columns that a file leaves out, each with the dataset's other `files` that show it.
-pub(super) fn still_public(file: &WaitingFile, files: &[DataFile]) -> Vec<(String, String)> {
+/// A file that `is_covered` by the same change does not count.
+pub(super) fn still_public(
+    file: &WaitingFile,
+    files: &[DataFile],
+    is_covered: impl Fn(&str) -> bool,
+) -> Vec<(String, String)> {
     let replaced = file.placement.replaced();
     let dropped = file.rules().iter().filter(|rule| rule.action == Action::DropColumns);
     let with_other_files = |rule: &Rule| {
         let mut names = series_rules::files_that_show(files, rule);
         names.retain(|name| *name != file.name() && Some(*name) != replaced.as_deref());
+        names.retain(|name| !is_covered(name));
         (!names.is_empty()).then(|| (rule.columns.join(", "), truncate(&names.join(", "))))
     };
     dropped.filter_map(with_other_files).collect()

@@ -157,15 +157,16 @@ fn update_parts(
         updating::job_notice(app.jobs().ok().as_ref(), file, view.summary.id, &name)
     });
     let others = index.comparable_files(view.summary.id, &file.listed())?;
+    let groups = index.file_groups(&view)?;
 
     let above = html! {
         div.placement {
             p { strong lang=[lang] { (title) } }
             (placement::question(ui, &others, file, request.done == "unanswered"))
-            (super::scope::question(ui, &index.file_groups(&view)?, file))
+            (super::scope::question(ui, &groups, file))
             @if let Some(notice) = job_notice { p { strong { (ui.text(notice)) } } }
         }
-        @for (column, files) in notices::still_public(file, &view.files) {
+        @for (column, files) in notices::still_public(file, &view.files, |name| super::scope::covers(&groups, file, name)) {
             p.warning { (ui.text(msg::STILL_PUBLIC).replace("{}", &column)) " " (files) }
         }
     };

@@ -74,7 +74,7 @@ pub(super) async fn save(
         let id = own_dataset(app, dataset, signed.language()).await?;
         let index = app.index.clone();
         let files = blocking(move || Ok(index.public_files(&index.own(), &id)?)).await?;
-        let columns_still_public = |file| notices::still_public(file, &files).len();
+        let columns_still_public = |file| notices::still_public(file, &files, |_| false).len();
         saved.effect.needs_look |=
             columns_still_public(&saved.file) > columns_still_public(&before);
     }

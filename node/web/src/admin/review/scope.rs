@@ -44,6 +44,13 @@ pub(super) fn question(ui: &AdminUi<'_>, groups: &FileGroups<'_>, file: &Waiting
     }
 }
 
+/// Returns whether the changes to a file also apply to the file with this name.
+pub(super) fn covers(groups: &FileGroups<'_>, file: &WaitingFile, name: &str) -> bool {
+    let is_for_table = file.upload().is_none() && !file.is_corrected_alone;
+    let table = groups.table_of(file.name()).filter(|_| is_for_table);
+    table.is_some_and(|table| table.files.iter().any(|part| part == name))
+}
+
 /// Stores the answer, if the form has one.
 pub(super) fn apply(file: &mut WaitingFile, fields: &Fields) {
     if let Some(answer) = fields.sent(FIELD) {
