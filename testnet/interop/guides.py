@@ -65,7 +65,11 @@ class Server:
         self.root = Path(self.name).resolve()
         self.url = f"http://127.0.0.1:{free_port()}"
         # The guides' placeholders, each with its value or a function that returns it.
-        self.words = {"http://127.0.0.1:4800": self.url}
+        self.words = {
+            "http://127.0.0.1:4800": self.url,
+            "/usr/bin/delad": "delad",
+            "/usr/share/dela/send-backup": str(ROOT / "packaging/send-backup"),
+        }
 
         for folder in ["etc/dela", "var/lib/dela", "var/backups/dela"]:
             (self.root / folder).mkdir(mode=0o700, parents=True)
@@ -83,11 +87,11 @@ class Server:
         with self.settings.open("a") as file:
             file.write("\n" + settings.replace('"/etc/', f'"{self.root}/etc/') + "\n")
 
-    def start(self) -> None:
+    def start(self, until: str = "dela status --check") -> None:
         if self.name not in self.trial.processes:
             delad = self.trial.binaries / "delad"
             self.trial.start(self.name, delad, "--config", self.settings)
-            self.trial.wait_for("the node", lambda: self.type("dela status --check").code == 0)
+            self.trial.wait_for("the node", lambda: self.type(until).code == 0)
 
     def stop(self) -> None:
         if self.name in self.trial.processes:
@@ -120,6 +124,8 @@ class Server:
             if Path("NEW").exists():
                 shutil.rmtree(self.root)
                 Path("NEW").rename(self.root)
+                # A copy is not ready until a person has confirmed it.
+                self.start(until="dela status")
             self.start()
             return
 

@@ -1,5 +1,6 @@
 """Backups with real restic, rehearsals, twins, and restores onto disks of their own."""
 
+import hashlib
 import random
 import re
 import shlex
@@ -47,7 +48,7 @@ def test_a_node_comes_back_from_restic_and_a_failure_there_is_a_problem(restic_s
     dataset = server.publish("Grants")
     for command in nightly_commands():
         require(server.type(command))
-    require(server.type(f"dela put --remove grants.csv --dataset {dataset}"))
+    require(server.type("rm /var/lib/dela/files/*"))
 
     server.follow(read_guide("back-up-with-restic")["Fetch a backup"])
     server.words["BACKUP.tar"] = "fetched"
@@ -58,6 +59,24 @@ def test_a_node_comes_back_from_restic_and_a_failure_there_is_a_problem(restic_s
     require_failure(server.type(nightly_commands()[0]), "the backup was not saved")
     require(server.type("delad backup /var/backups/dela --keep 14 --every 24"))
     assert server.type("dela doctor").matches("dela/restic failed")
+
+
+def test_erasing_leaves_no_earlier_data_in_restic_even_after_a_killed_run(restic_server):
+    server = restic_server
+    dataset = server.publish("Grants")
+    blob = hashlib.sha256(Path("grants.csv").read_bytes()).hexdigest()
+    require(server.type(nightly_commands()[0]))
+    assert blob in require(server.type("true; /etc/dela/restic list blobs")).stdout
+
+    restic = [server.root / "etc/dela/restic", "backup", "--stdin"]
+    with subprocess.Popen(restic, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL) as killed:
+        locks = Path("repository/locks")
+        server.trial.wait_for("a lock", lambda: any(len(f.name) == 64 for f in locks.iterdir()))
+        killed.kill()
+    require(server.type(f"dela remove {dataset} grants.csv --personal-data"))
+    server.follow(read_guide("back-up-with-restic")["If something goes wrong"])
+
+    assert blob not in require(server.type("true; /etc/dela/restic list blobs")).stdout
 
 
 def table(chance, size):
@@ -223,7 +242,8 @@ def test_a_restore_works_on_mount_points_and_names_too_small_a_disk(trial, mount
     describe = ["--new", "--title", "Karta@sv", "--description", "Karta.@sv"]
     dataset = require(node.dela("--json", "put", "map.png", *describe)).json()["id"]
     require(node.delad("backup", "backup.tar"))
-    require(node.dela("remove", dataset, "map.png", "--personal-data"))
+    for stored in (node.data / "files").iterdir():
+        stored.unlink()
 
     require_failure(node.delad("restore", "--replace", "backup.tar"), "a node is running")
     trial.stop(node.name)
