@@ -77,6 +77,8 @@ def standard_notices(crate: Crate) -> list[str]:
         terms = own[own.index("Permission is hereby granted") :]
     elif "Apache-2.0" in choices:
         terms = read(ROOT / "LICENSE-APACHE")
+    elif "BSD-3-Clause" in choices:
+        terms = read(ROOT / "scripts/BSD-3-Clause.txt")
     else:
         sys.exit(
             f"error: {crate.label} has no licence file, and declares {crate.licence}\n"
