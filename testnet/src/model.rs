@@ -17,6 +17,7 @@ pub mod mirror;
 pub mod operation;
 mod preconditions;
 pub mod reports;
+mod restore;
 pub mod run;
 pub mod state;
 pub mod system;

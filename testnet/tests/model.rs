@@ -139,17 +139,16 @@ fn a_removal_covers_expired_editions_and_reaches_a_leaf_only_through_the_hub() {
 }
 
 #[test]
-fn a_restore_undoes_a_removal_only_without_peers() {
-    // Node `a` erases file `x` of dataset `d1` after its backup.
+fn a_restore_undoes_a_removal_only_without_peers_and_without_the_old_folder() {
+    // Node `a` erases file `x` of dataset `d1` after its backup. A separate store is lost with the folder.
     let steps = "publish a d1, upload a d1 x, back-up a, erase a d1 x, restore a";
 
-    let alone = &model_after(&format!("single, {steps}")).nodes[0].catalogue;
-    let with_peers = &model_after(&format!("network, {steps}")).nodes[0].catalogue;
+    for (start, public) in [("single, separate-store a", 1), ("single", 0), ("network", 0)] {
+        let restored = &model_after(&format!("{start}, {steps}")).nodes[0].catalogue;
 
-    assert_eq!(alone.newest_editions().len(), 1);
-    assert_eq!(alone.secrets.len(), 0);
-    assert_eq!(with_peers.newest_editions().len(), 0);
-    assert_eq!(with_peers.secrets.len(), 1, "the edition stays removed");
+        assert_eq!(restored.newest_editions().len(), public, "{start}");
+        assert_eq!(restored.secrets.len(), 1 - public, "{start}");
+    }
 }
 
 #[test]

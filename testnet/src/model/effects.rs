@@ -1,6 +1,6 @@
 //! The effect of each operation on the model, as the manual describes it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use super::edition::{Edition, EditionId, Shape};
 use super::operation::{DATASETS, FILES, Kind, Operation};
@@ -87,11 +87,18 @@ impl Model {
                 });
             }
             Kind::Patch | Kind::Nightly => dataset.title = self.serial,
-            Kind::Join | Kind::Split => dataset.is_one_table = operation.kind == Kind::Join,
+            Kind::Join => dataset.is_one_table = true,
+            Kind::Split => (dataset.is_one_table, dataset.has_calendar) = (false, false),
+            Kind::Date => {
+                dataset.has_calendar = true;
+                dataset.files.iter_mut().for_each(|file| file.has_period = true);
+            }
             Kind::HandOver => self.hand_over(operation),
             Kind::Restrict | Kind::Withdraw => {
                 let is_restricted = operation.kind == Kind::Restrict;
                 dataset.access = if is_restricted { Access::Restricted } else { Access::Withdrawn };
+                dataset.restrictions += usize::from(is_restricted);
+                dataset.withdrawals += usize::from(!is_restricted);
                 for file in 0..FILES.len() {
                     let target = Operation { file, ..operation };
                     let past = self.file_mut(target).past.clone();
@@ -207,6 +214,7 @@ impl Model {
                 }
             }
             Kind::Erase => self.erase(operation),
+            Kind::EraseTrashed => self.erase_trashed(operation),
             Kind::EraseEdition => {
                 let file = self.file_mut(operation);
                 let newest = BTreeSet::from_iter(file.editions.pop());
@@ -489,6 +497,7 @@ impl Model {
     fn remove(&mut self, target: Operation, reason: Reason) {
         let file = self.file_mut(target);
         file.editions.clear();
+        file.has_period = false;
         let past = std::mem::take(&mut file.past);
         self.make_secret(target, &past, reason);
         let job = &mut self.nodes[target.node].local.job;
@@ -505,6 +514,18 @@ impl Model {
             file.past.extend(file.trashed.drain(..));
         }
         self.remove(target, Reason::Erased);
+    }
+
+    fn erase_trashed(&mut self, target: Operation) {
+        let trashed = std::mem::take(&mut self.file_mut(target).trashed);
+        let node = &mut self.nodes[target.node];
+        for edition in trashed {
+            let secret = Secret { reason: Reason::Erased, reached: BTreeSet::from([target.node]) };
+            node.catalogue.secrets.insert(edition, secret);
+        }
+        if node.standing == Standing::Moved {
+            node.backup = None;
+        }
     }
 
     /// Removes a file's editions from the trash. Held and expired ones are not there.
@@ -554,111 +575,24 @@ impl Model {
         node.saved_as = saved_as;
         node.backup = (!node.is_damaged()).then(|| (node.catalogue.clone(), node.local.clone()));
     }
-
-    fn restore(&mut self, index: usize) {
-        let is_alone = self.is_alone(index);
-        let node = &mut self.nodes[index];
-        let Some((catalogue, local)) = node.backup.clone() else { return };
-
-        node.local = local;
-        node.set_token_enabled(false);
-        node.local.may_need_review = true;
-        node.drop_held();
-        node.may_need_person |= node.local.job.is_some() || node.local.source.is_some();
-        if node.store == Store::Separate {
-            node.store = Store::Ordinary;
-        }
-
-        if is_alone {
-            node.catalogue = catalogue;
-            if node.local.source.is_some() {
-                node.catalogue.harvested = Harvested::Unknown;
-            }
-            let unread_export =
-                node.export().filter(|export| Some(*export) != node.local.last_export);
-            match (node.local.job, unread_export) {
-                (None | Some(Job::Stopped), _) => {}
-                (_, Some(export)) => node.local.job = Some(Job::Behind { export, is_due: false }),
-                (_, None) => node.doubt_job(),
-            }
-            return;
-        }
-
-        node.local.job = node.local.job.map(|_| Job::Doubtful);
-        self.is_fetching_back =
-            !kept_editions(&node.catalogue).is_subset(&kept_editions(&catalogue));
-        node.catalogue.keep_only_files_of(&catalogue);
-    }
-}
-
-impl Catalogue {
-    /// Leaves in the trash what a restored backup had, in public or in its own trash, and what nobody
-    /// has erased since. Peers return only the public files.
-    fn keep_only_files_of(&mut self, backup: &Self) {
-        let reason_of = |edition: &EditionId| self.secrets.get(edition).map(|secret| secret.reason);
-        let mut closed_editions = Vec::new();
-
-        for (dataset, saved) in self.datasets.iter_mut().zip(&backup.datasets) {
-            let was_closed_since = dataset.is_closed() && dataset != saved;
-            for (file, saved) in dataset.files.iter_mut().zip(&saved.files) {
-                if file.trashed != saved.trashed {
-                    file.restore_trash_from(saved, &self.secrets);
-                }
-                if was_closed_since {
-                    file.editions.clone_from(&saved.editions);
-                    file.editions.retain(|edition| reason_of(edition) < Some(Reason::Trashed));
-                    file.past = file.editions.iter().copied().collect();
-                    closed_editions.extend(file.editions.iter().copied());
-                }
-                // Only a public file tells its new name.
-                if was_closed_since || file.editions.is_empty() {
-                    file.name.clone_from(&saved.name);
-                }
-            }
-        }
-
-        for edition in closed_editions {
-            self.secrets.entry(edition).and_modify(|secret| secret.reason = Reason::Closed);
-        }
-    }
-}
-
-impl File {
-    /// Replaces the trashed editions with the backup's, except those that have left the trash since.
-    fn restore_trash_from(&mut self, saved: &Self, secrets: &BTreeMap<EditionId, Secret>) {
-        let was_public = self.trashed.iter().any(|edition| saved.editions.contains(edition));
-        let (saved_editions, saved_name) = if was_public {
-            (&saved.editions, &saved.name)
-        } else {
-            (&saved.trashed, &saved.trashed_name)
-        };
-        let is_still_in_trash = saved_editions.iter().any(|edition| self.trashed.contains(edition));
-        let is_only_trashed = |edition: &EditionId| {
-            secrets.get(edition).is_some_and(|secret| secret.reason == Reason::Trashed)
-        };
-
-        self.trashed.clone_from(saved_editions);
-        self.trashed.retain(|edition| is_still_in_trash && is_only_trashed(edition));
-        self.trashed_name.clone_from(saved_name);
-    }
 }
 
 impl Node {
     /// Forgets the held edition. The job may hold it again, since its export is unchanged.
-    fn drop_held(&mut self) {
+    pub(super) fn drop_held(&mut self) {
         if self.local.held.take().is_some() {
             self.may_need_person = true;
             self.doubt_job();
         }
     }
 
-    fn set_token_enabled(&mut self, is_enabled: bool) {
+    pub(super) fn set_token_enabled(&mut self, is_enabled: bool) {
         if let Some(token) = &mut self.local.token {
             token.is_enabled = is_enabled;
         }
     }
 
-    fn doubt_job(&mut self) {
+    pub(super) fn doubt_job(&mut self) {
         if let Some(job @ (Job::Active | Job::Failing | Job::Behind { .. })) = &mut self.local.job {
             *job = Job::Doubtful;
         }
@@ -675,7 +609,7 @@ const fn is_job_file(target: Operation) -> bool {
     target.dataset == 0 && target.file == 0
 }
 
-fn kept_editions(catalogue: &Catalogue) -> BTreeSet<EditionId> {
+pub(super) fn kept_editions(catalogue: &Catalogue) -> BTreeSet<EditionId> {
     let files = catalogue.datasets.iter().flat_map(|dataset| &dataset.files);
     files.flat_map(|file| file.editions.iter().copied()).collect()
 }

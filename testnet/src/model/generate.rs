@@ -88,9 +88,9 @@ const fn companions(kind: Kind) -> &'static [Kind] {
         Kind::Restrict | Kind::Withdraw => &[Kind::Reopen, Kind::ReopenWhole],
         Kind::Rename => &[Kind::Run, Kind::Trash, Kind::Untrash],
         Kind::Nightly | Kind::Patch => &[Kind::Restrict, Kind::Reopen],
-        Kind::Join | Kind::Date | Kind::Split => &[Kind::Join, Kind::Date, Kind::Remove],
+        Kind::Join | Kind::Date | Kind::Split => &[Kind::Join, Kind::Date, Kind::Trash],
         Kind::Keep | Kind::StopKeeping => &[Kind::Keep, Kind::Expire, Kind::BackUp, Kind::Restore],
-        Kind::UploadPage => &[Kind::Remove],
+        Kind::UploadPage => &[Kind::Trash],
         Kind::HandOver => &[Kind::EmptyTrash, Kind::Revoke],
         Kind::Run | Kind::RunShort | Kind::RunDoubled | Kind::RunPrivate | Kind::RunMissing => {
             &[Kind::Run]
@@ -108,7 +108,7 @@ const fn companions(kind: Kind) -> &'static [Kind] {
             &[Kind::List, Kind::OwnerJoins, Kind::Confirm, Kind::OwnerRemoves, Kind::Revoke]
         }
         Kind::BackUp | Kind::Restore | Kind::Rehearse => {
-            &[Kind::BackUp, Kind::Restore, Kind::Rehearse]
+            &[Kind::BackUp, Kind::Restore, Kind::Rehearse, Kind::Trash, Kind::Erase]
         }
         Kind::Snapshot | Kind::RollBack => {
             &[Kind::Snapshot, Kind::RollBack, Kind::Edit, Kind::AddToken]
@@ -118,6 +118,7 @@ const fn companions(kind: Kind) -> &'static [Kind] {
             &[Kind::AddToken, Kind::BackUp, Kind::Restore]
         }
         Kind::Trash | Kind::Untrash => &[Kind::Trash, Kind::Untrash],
+        Kind::EraseTrashed => &[Kind::Trash, Kind::BackUp, Kind::Restore],
         Kind::BackUpDuringRun => &[Kind::Run, Kind::Restore, Kind::NextHour],
         Kind::Start => &[Kind::Stop],
         Kind::Stop | Kind::Kill => &[Kind::Start],

@@ -71,9 +71,9 @@ pub enum Kind {
     Keep,
     /// Stop keeping a file's oldest kept edition
     StopKeeping,
-    /// Remove a file
+    /// Remove a file for good
     Remove,
-    /// Remove a file to the trash
+    /// Remove a file with default options, which is to the trash
     Trash,
     /// Undo that removal
     Untrash,
@@ -81,6 +81,8 @@ pub enum Kind {
     Erase,
     /// Remove a file's newest edition as personal data
     EraseEdition,
+    /// Erase a file in the trash as personal data, beside any public file of its name
+    EraseTrashed,
     /// Give the files of the job's dataset redaction rules, before their first editions
     Redact,
     /// Add a rule that masks another row of those files, once they are public
@@ -131,7 +133,7 @@ pub enum Kind {
     BackUp,
     /// Make a backup while the job publishes
     BackUpDuringRun,
-    /// Restore the backup in place, and delete the old contents
+    /// Restore the backup in place, which keeps what was taken down, and delete the old contents
     Restore,
     /// Start a rehearsal from the backup, and erase all its files
     Rehearse,
@@ -243,7 +245,8 @@ impl Kind {
             | Self::Trash
             | Self::Untrash
             | Self::Erase
-            | Self::EraseEdition => 3,
+            | Self::EraseEdition
+            | Self::EraseTrashed => 3,
             _ => 1,
         }
     }

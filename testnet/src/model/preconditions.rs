@@ -75,6 +75,7 @@ impl Model {
                 let erases_trash = operation.kind == Kind::Erase && !file.trashed.is_empty();
                 is_usable && (erases_trash || !file.editions.is_empty())
             }
+            Kind::EraseTrashed => is_usable && !file.trashed.is_empty(),
             Kind::Snapshot | Kind::SnapshotMemory | Kind::RollBack => {
                 self.allows_snapshot(operation)
             }
@@ -211,6 +212,8 @@ impl Model {
                     && self.is_calm()
                     && self.has_whole_job_file(node)
             }
+            // An edition without a period would be held, which the model does only for its shape.
+            Kind::Run if dataset.has_calendar && !file.has_period => false,
             Kind::Run => is_public && node.local.job != Some(Job::Damaged),
             // A contract learns that a table often shrinks.
             Kind::RunShort if node.accepted_holds > 1 => false,

@@ -133,8 +133,14 @@ pub struct Dataset {
     pub origin: Option<usize>,
     /// Whether it was redacted before a handover, which does not copy the rules.
     pub lacks_rules: bool,
+    /// How often it has been restricted.
+    pub restrictions: usize,
+    /// How often it has been withdrawn.
+    pub withdrawals: usize,
     /// Whether its files are parts of one table.
     pub is_one_table: bool,
+    /// Whether that table has periods.
+    pub has_calendar: bool,
     pub files: [File; FILES.len()],
 }
 
@@ -164,6 +170,8 @@ pub struct File {
     pub is_chosen: bool,
     /// Whether its newest edition is an upload, which a job must not replace unasked.
     pub is_corrected: bool,
+    /// Whether a person has stated its period since it was last removed.
+    pub has_period: bool,
 }
 
 #[derive(Debug, Clone)]

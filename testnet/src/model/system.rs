@@ -185,6 +185,7 @@ impl System {
             Kind::Keep | Kind::StopKeeping => self.change_kept_edition(step)?,
             Kind::Revert => self.revert(step)?,
             Kind::Remove | Kind::Trash | Kind::Erase | Kind::EraseEdition => self.remove(step)?,
+            Kind::EraseTrashed => self.erase_trashed(step)?,
             Kind::Untrash => self.undo_removal(step)?,
             Kind::EmptyTrash => self.empty_trash(node)?,
             Kind::Run

@@ -326,11 +326,12 @@ impl Member {
         Ok(())
     }
 
-    /// Copies the whole data folder to a new folder. The node must be stopped, because a copy made
-    /// during a transaction would be a damaged store.
+    /// Takes a snapshot of the data folder, which unlike a copy leaves no sign in it. The node must be
+    /// stopped, because one taken during a transaction would have a damaged store.
     pub fn back_up(&self, to: &Path) -> anyhow::Result<()> {
         ensure!(self.process.is_none(), "the node of {} is still running", self.sample.name);
-        copy(&self.data, to)
+        copy(&self.data, to)?;
+        Ok(fs::remove_file(to.join("provenance"))?)
     }
 
     /// Replaces the data folder with a copy, but keeps the current log.

@@ -10,7 +10,7 @@ use super::{Step, System, require_success};
 use crate::chance::Chance;
 use crate::model::edition::{REDACTED, Shape, markers};
 use crate::model::operation::NODES;
-use crate::model::state::{Access, HUB};
+use crate::model::state::{Access, HUB, Store};
 use crate::model::violation::Invariant;
 
 /// The size of a file that keeps a backup waiting for its reader: several times a pipe's buffer.
@@ -116,7 +116,9 @@ impl System {
 
         let local = &step.after.nodes[node].local;
         // An operator with nothing to check clears the flag. Jobs and sources are left waiting.
-        if local.job.is_none() && local.source.is_none() {
+        // A node that has lost its folder serves no files until then.
+        let has_lost_folder = step.before.nodes[node].store == Store::Separate;
+        if has_lost_folder || (local.job.is_none() && local.source.is_none()) {
             self.apis[node].change("POST", "/api/v1/resume", &serde_json::Value::Null)?;
         }
         self.wait_for_schedule(node)

@@ -215,6 +215,12 @@ impl System {
         )
     }
 
+    pub(super) fn erase_trashed(&self, step: Step<'_>) -> anyhow::Result<()> {
+        let newest = step.file(step.before).trashed.last().context("nothing is in the trash")?;
+        let hash = step.before.editions[*newest].hash();
+        self.take_away(step, "DELETE", &format!("/api/v1/trash/{hash}?personal_data=true"), "")
+    }
+
     pub(super) fn empty_trash(&self, node: usize) -> anyhow::Result<()> {
         self.apis[node].change("DELETE", "/api/v1/trash", &Value::Null).map(drop)
     }
@@ -285,7 +291,7 @@ impl System {
     pub(super) fn remove(&self, step: Step<'_>) -> anyhow::Result<()> {
         let file = step.file(step.before);
         let options = match step.operation.kind {
-            Kind::Trash => "&trash=true".to_owned(),
+            Kind::Remove => "&trash=false".to_owned(),
             Kind::Erase => "&personal_data=true".to_owned(),
             Kind::EraseEdition => {
                 let newest = file.editions.last().context("the file has no edition")?;

@@ -68,7 +68,9 @@ impl System {
     fn freeze_and_copy(&self, node: usize, copy: &Path) -> anyhow::Result<()> {
         self.wait_until_ready(node)?;
         self.cluster.members[node].pause()?;
-        replace_folder(copy, self.data(node))
+        replace_folder(copy, self.data(node))?;
+        // Unlike a copy, a snapshot leaves no sign in the folder.
+        Ok(fs::remove_file(copy.join("provenance"))?)
     }
 
     /// Returns a leaf with the settings of `node`, but with another data folder and port.
