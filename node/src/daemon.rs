@@ -301,6 +301,9 @@ fn run_command(
             print_result(recovery::run(config, &arguments.flags, &what))
         }
         None if arguments.expect_agency && !Identity::exists(&config.data) => {
+            if let Err(error) = Identity::refuse_interrupted_restore(&config.data) {
+                return fail(EXIT_USAGE, &error, &[]);
+            }
             let error = format!("there is no agency in {}", config.data.display());
             let hints = ["check that its disk is mounted, or create an agency with `delad init`"];
             fail(EXIT_USAGE, &error, &hints)

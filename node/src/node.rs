@@ -68,6 +68,7 @@ mod file_services;
 mod first_publication;
 mod handover;
 mod listener;
+mod next_start;
 pub(crate) mod rehearsal;
 mod wiring;
 
@@ -193,7 +194,7 @@ impl Node {
         let app = app.with_withdrawals(withdrawals).with_file_cache(cache).with_replicas(replicas);
         let app = app.with_links(links).with_usage_counter(usage_counter.clone()).with_site(site);
         let app = with_settings(app, full, mailer);
-        let app = wiring.complete(app, &details, job_access, program)?;
+        let app = wiring.complete(app, &details, job_access, program, &commands)?;
         let (server, handover) = handover::serve(listener, app, earlier, live.clone(), &stop)?;
 
         let search = indexer.notifier();
@@ -319,7 +320,7 @@ fn with_settings(app: App, full: &FullConfig, mailer: Option<Mailer>) -> App {
     let FullConfig { combined, mut sql, population, .. } = full.clone();
     sql.has_engine = cfg!(feature = "sql");
     let app = app.with_combined_settings(combined).with_analysis(sql, population);
-    app.with_mailer(mailer).reporting_on(full)
+    app.with_mailer(mailer).reporting_on(full).with_start_check(next_start::check(full))
 }
 
 /// Returns the message that announces a new agency.

@@ -430,8 +430,12 @@ impl Federation {
         Ok(())
     }
 
-    /// Adds stored acts, in the order in which they were first added. Acts that are corrupt or from
-    /// a later version are skipped, because peers will send them again.
+    /// Returns whether the bytes are an act of a federation, with a valid signature.
+    pub fn is_whole_act(bytes: &[u8], federation: &FederationId) -> bool {
+        AnyAct::decode(bytes, federation).is_ok()
+    }
+
+    /// Adds stored acts, in the order in which they were first added. Invalid ones are skipped.
     pub fn take_kept(&mut self, acts: &[Vec<u8>]) {
         let federation = self.id;
         for act in acts.iter().filter_map(|bytes| AnyAct::decode(bytes, &federation).ok()) {

@@ -37,6 +37,8 @@ mod replicas;
 mod scenarios;
 mod schemas;
 mod search_index;
+#[cfg(test)]
+mod single_machine;
 mod smoke;
 #[cfg(unix)]
 mod socket;

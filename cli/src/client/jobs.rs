@@ -1,7 +1,7 @@
 //! Client methods for unattended publishing: jobs, fetching links, and e-mail. All need a token.
 
 use dela_protocol::api::{
-    Job, JobChange, JobList, JobLog, LinkList, LinkSelection, MailReport, NewJob,
+    Job, JobChange, JobList, JobLog, LinkList, LinkSelection, MailReport, NewJob, NodeProblemList,
 };
 use ureq::http::Method;
 
@@ -39,6 +39,10 @@ impl Client {
 
     pub fn fetch_links(&self, body: &LinkSelection) -> ApiResult<LinkList> {
         self.call_with(Method::POST, &["links", "fetch"], &[], body)
+    }
+
+    pub fn accept_single_copy(&self) -> ApiResult<NodeProblemList> {
+        self.call(Method::POST, &["problems", "accept-single-copy"], &[("language", "en")])
     }
 
     pub fn test_mail(&self) -> ApiResult<MailReport> {

@@ -23,6 +23,9 @@ pub(crate) struct DoctorArgs {
     /// Only send a test e-mail to the recipients in the node's settings
     #[arg(long)]
     test_mail: bool,
+    /// Accept for good that the keys or files which exist on this machine only have no other copy
+    #[arg(long, conflicts_with = "test_mail")]
+    accept_single_copy: bool,
     #[command(flatten)]
     token: TokenArgs,
 }
@@ -33,6 +36,16 @@ impl DoctorArgs {
         if self.test_mail {
             let answer = client.test_mail()?;
             let message = format!("Sent a test e-mail to {}", answer.value.recipients.join(", "));
+            return Ok(output.json_or_done(&answer.json, &clean(&message))?);
+        }
+
+        if self.accept_single_copy {
+            let answer = client.accept_single_copy()?;
+            let causes: Vec<_> = answer.value.problems.iter().map(|known| &*known.cause).collect();
+            let message = match causes.as_slice() {
+                [] => "There is nothing to accept".to_owned(),
+                causes => format!("Accepted: {}", causes.join(" ")),
+            };
             return Ok(output.json_or_done(&answer.json, &clean(&message))?);
         }
 

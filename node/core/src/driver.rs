@@ -31,7 +31,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use tokio_util::sync::CancellationToken;
 
 use crate::control::answer_wait::AnswerWait;
-use crate::control::command::{Command, CommandRefused, PublishRefused, Published};
+use crate::control::command::{Command, CommandRefused, PublishRefused, Published, StoreDamage};
 use crate::control::status::{DriverStatus, HELD_FOR_TWIN};
 use crate::driver::startup_publish::StartupPublication;
 use crate::federation::own_details::Introduction;
@@ -265,6 +265,10 @@ impl Driver {
         let mut has_just_woken = false;
         loop {
             self.publish_pending()?;
+            if self.replica.has_heard_all_members() {
+                // A node that says it is ready must also serve its files.
+                self.release_files_if_known()?;
+            }
             let status_due_in = self.status_due_in();
             if status_due_in.is_zero() {
                 self.send_status()?;
@@ -441,6 +445,17 @@ impl Driver {
             }
             Command::Piece { node, question, reply } => {
                 self.network.ask_piece(node, question, reply);
+                Ok(())
+            }
+            Command::CheckStore { reply } => {
+                let store = self.replica.store();
+                let found = match store.damage_on_disk() {
+                    Ok(Some(what)) => {
+                        Ok(Some(StoreDamage { what, is_repaired: store.rewrite()?.is_ok() }))
+                    }
+                    other => other.map(|_| None),
+                };
+                reply.send(found).ok();
                 Ok(())
             }
             Command::Act { reply, .. } if self.replica.is_paused() => {

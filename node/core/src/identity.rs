@@ -96,6 +96,9 @@ pub enum IdentityError {
     /// The recovery keys are invalid.
     #[error(transparent)]
     Recovery(#[from] RecoveryKeysError),
+    /// A restore was interrupted, so the folder has no agency yet.
+    #[error("a restore into {0} was interrupted; run `delad restore` again")]
+    Restoring(PathBuf),
     /// Part of the identity is missing.
     #[error(
         "{missing} is missing, but the rest of the agency's identity exists; restore it from a \
@@ -130,6 +133,14 @@ impl Identity {
         folder.join(INCEPTION).exists() || folder.join(key_file::COMING).join(INCEPTION).exists()
     }
 
+    /// Fails if a restore into a folder without an agency has begun.
+    pub fn refuse_interrupted_restore(folder: &Path) -> Result<(), IdentityError> {
+        if folder.join(dela_os::data_folder::RESTORING).exists() {
+            return Err(IdentityError::Restoring(folder.to_owned()));
+        }
+        Ok(())
+    }
+
     /// Loads the identity in `folder`, or creates one if there is none. With `has_published`, an
     /// identity must already exist, so a missing one is an error.
     ///
@@ -149,6 +160,7 @@ impl Identity {
         let inception = folder.join(INCEPTION);
         let is_new = !Self::exists(folder);
         if is_new {
+            Self::refuse_interrupted_restore(folder)?;
             // Keys without a statement come from an interrupted first start, unless the agency has
             // published.
             if has_published {

@@ -193,6 +193,11 @@ pub enum IndexError {
         /// How many changes remain.
         behind: u64,
     },
+    /// The node has been restored, and does not know which of its files have been taken down.
+    #[error(
+        "the node has been restored, and serves its agency's files when they have been checked"
+    )]
+    Withheld,
     /// The node has lost its own catalogue and is waiting to fetch it from peers.
     #[error("the node is recovering its own catalogue and other lost data: {reason}")]
     Recovering {

@@ -32,8 +32,10 @@ impl State {
                     continue;
                 }
 
-                let superseded =
-                    restored.editions.iter().filter(|edition| !still_public.contains(&edition.hash));
+                let superseded = restored
+                    .editions
+                    .iter()
+                    .filter(|edition| !still_public.contains(&edition.hash));
                 removals.extend(superseded.map(|edition| {
                     no_removals.removal(&restored.name, edition.hash, edition.issued_at, now)
                 }));

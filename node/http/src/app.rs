@@ -26,6 +26,7 @@ use dela_core::ops::disk_usage::DiskMeter;
 use dela_core::ops::health::DataFolder;
 use dela_core::ops::mail::Mailer;
 use dela_core::ops::problems::ProblemTracker;
+use dela_core::ops::problems::next_start::StartCheck;
 use dela_core::ops::problems::settings::SettingFault;
 use dela_core::ops::webhook::{Notice, Notifications};
 use dela_core::publish::community::inbox::Inbox;
@@ -117,6 +118,7 @@ pub struct AppState {
     pub(crate) folder: DataFolder,
     pub(crate) disk: Option<DiskMeter>,
     setting_faults: Vec<SettingFault>,
+    start_check: Option<StartCheck>,
     pub problems: ProblemTracker,
     task_monitor: TaskMonitor,
     pub(crate) inbound_peers: Option<mpsc::Sender<Call>>,
@@ -163,6 +165,7 @@ impl App {
             folder: DataFolder::default(),
             disk: None,
             setting_faults: Vec::new(),
+            start_check: None,
             problems: ProblemTracker::default(),
             task_monitor: TaskMonitor::default(),
             inbound_peers: None,
@@ -234,6 +237,12 @@ impl App {
             state.disk = Some(DiskMeter::new(&config.base.data, config.disk_limits()));
             state.setting_faults = config.faults();
         })
+    }
+
+    /// Reports as a problem that the node could not start again.
+    #[must_use]
+    pub fn with_start_check(self, check: StartCheck) -> Self {
+        self.with_state_change(|state| state.start_check = Some(check))
     }
 
     /// Reports background work that keeps failing as a problem.
@@ -338,6 +347,7 @@ impl App {
             folder: &self.folder,
             disk: self.disk.as_ref(),
             setting_faults: &self.setting_faults,
+            start_check: self.start_check.as_ref(),
             tracker: &self.problems,
             tasks: &self.task_monitor,
             tokens: self.access.tokens(),

@@ -185,6 +185,8 @@ pub(crate) const HINT_LOG: &str =
     "for details, search the node's log for the X-Request-Id of this response";
 pub(crate) const HINT_RECOVERING: &str =
     "wait until a peer that has the catalogue is connected; GET /api/v1/status shows the progress";
+const HINT_WITHHELD: &str =
+    "wait until the other members have answered, or until its staff have run `dela resume`";
 pub(crate) const HINT_SPLIT: &str =
     "split the file: the limit is 64 MiB for an import and 1 MiB for a JSON body";
 pub(crate) const HINT_TOKEN: &str = "send `Authorization: Bearer TOKEN`; the operator's token is \
@@ -353,6 +355,7 @@ impl From<IndexError> for ApiError {
             IndexError::Rebuilding { .. } => (Kind::Unavailable, HINT_REBUILDING),
             IndexError::OutOfStep(_) => (Kind::Unavailable, HINT_CLOCK),
             IndexError::Recovering { .. } => (Kind::Recovering, HINT_RECOVERING),
+            IndexError::Withheld => (Kind::Recovering, HINT_WITHHELD),
             IndexError::NotFound(_) => (
                 Kind::NotFound,
                 "search with GET /api/v1/datasets?q=, or look up an IRI with ?iri=",

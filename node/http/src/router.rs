@@ -84,6 +84,7 @@ fn api_routes() -> OpenApiRouter<App> {
         .routes(routes!(status::status))
         .routes(routes!(health::health))
         .routes(routes!(health::problems))
+        .routes(routes!(health::accept_single_copy))
         .routes(routes!(datasets::search))
         .routes(routes!(dataset_table::table))
         .routes(routes!(datasets::dataset, publish::edit, publish::withdraw))

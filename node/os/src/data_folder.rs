@@ -93,6 +93,8 @@ pub const INBOX: &str = "inbox";
 pub const AGENCY_DETAILS: &str = "agency-details";
 /// The logo that was uploaded in the web UI.
 pub const AGENCY_LOGO: &str = "agency-logo";
+/// A backup that is being unpacked.
+pub const RESTORING: &str = "restoring";
 /// Whether the web UI still shows the first steps.
 pub const FIRST_STEPS: &str = "first-steps";
 /// The applications for membership that the node has received.

@@ -365,7 +365,7 @@ fn save_receipt(
         receipt.note_kept(&args.file, made_at, None);
     }
 
-    let destination = Destination::open(data, &args.file);
+    let destination = Destination::open(data, &args.file).reached(data, !args.command.is_empty());
     let saved = receipt
         .save(data)
         .and_then(|()| destination.save_success(data, made_at, args.every, args.names_folder()));

@@ -383,7 +383,10 @@ fn install(config: &Config, draft: &RecoveryDraft, agency: &Agency) -> Result<()
     }
     for (number, statement) in agency.statements().iter().enumerate() {
         let name = if number == 0 { INCEPTION.to_owned() } else { identity::rotation_name(number) };
-        files.add(&name, statement);
+        // A new file with the inception would make the folder look like a copy.
+        if number > 0 || !fs::read(folder.join(&name)).is_ok_and(|stored| stored == *statement) {
+            files.add(&name, statement);
+        }
     }
 
     // The statements that the recovery discards are removed.

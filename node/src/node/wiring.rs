@@ -110,6 +110,7 @@ impl Wiring<'_> {
         details: &OwnDetails,
         mut job_access: JobAccess,
         program: Program,
+        commands: &mpsc::Sender<Command>,
     ) -> Result<App, StartError> {
         let Self { config, tasks, .. } = self;
         job_access.program = Some(program);
@@ -123,6 +124,7 @@ impl Wiring<'_> {
         let app = app.with_own_details(details.clone()).with_task_monitor(tasks.monitor().clone());
 
         tasks.spawn("monthly summaries", app.publisher.clone().follow_months(tasks.token()));
+        tasks.spawn_cancellable("store check", app.problems.store.clone().follow(commands.clone()));
         let damage = app.problems.damage.clone();
         tasks.spawn("verification", damage.follow(config.data.clone(), tasks.token()));
         tasks.spawn(

@@ -182,14 +182,19 @@ impl SledStore {
 
     fn copy_if_there_is_room(&self) -> Result<u64, StoreError> {
         let dir = self.shared.folder.dir();
-        swap::abandon(dir).map_err(io_error_at(dir))?;
-        let needed =
-            folder_bytes(dir).map_err(io_error_at(dir))?.saturating_add(REWRITE_SPARE_BYTES);
-        if space(dir).is_ok_and(|(free, _)| free < needed) {
-            return Err(StoreError::DiskFull { dir: dir.to_owned() });
-        }
+        require_room_for_copy(dir)?;
         write_copy(dir, |new| copy_trees(&self.shared.tables.trees()?.db, new))
     }
+}
+
+/// Deletes an earlier copy of the store in `dir`, and fails unless there is room for a new one.
+pub(crate) fn require_room_for_copy(dir: &Path) -> Result<(), StoreError> {
+    swap::abandon(dir).map_err(io_error_at(dir))?;
+    let needed = folder_bytes(dir).map_err(io_error_at(dir))?.saturating_add(REWRITE_SPARE_BYTES);
+    if space(dir).is_ok_and(|(free, _)| free < needed) {
+        return Err(StoreError::DiskFull { dir: dir.to_owned() });
+    }
+    Ok(())
 }
 
 /// Requests a compaction at the next start if the store is much larger than necessary.
@@ -309,7 +314,7 @@ fn copy_trees(old: &sled::Db, to: &Path) -> Result<(), TableError> {
 
 /// Waits for the engine's background threads to exit. Until then they write to files by path, so
 /// its files must not be replaced.
-fn wait_until_closed(dir: &Path) -> Result<(), TableError> {
+pub(crate) fn wait_until_closed(dir: &Path) -> Result<(), TableError> {
     let started_at = Instant::now();
     while !is_unlocked(dir) {
         if started_at.elapsed() > UNLOCK_TIMEOUT {

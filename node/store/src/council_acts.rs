@@ -1,8 +1,8 @@
 //! The append-only log of the council's acts. It is a separate file so that it survives the loss of
 //! the store: the first node of a federation has no peer to fetch its charter from.
 //!
-//! Invariant: an act is durable before [`Acts::add`] returns. A partly written act is set aside, and
-//! each act is verified individually when it is read.
+//! Invariant: an act is durable before [`Acts::add`] returns. A file with an act that is partly
+//! written or invalid is set aside, and the whole acts stay in use.
 
 use std::fs::{self, OpenOptions};
 use std::io::{self, Write as _};
@@ -29,20 +29,23 @@ impl Acts {
         Self { path: high_water.with_file_name(dela_os::data_folder::COUNCIL_ACTS) }
     }
 
-    /// Returns the acts in the order in which they were added.
-    pub(crate) fn read(&self) -> Result<Vec<Vec<u8>>, StoreError> {
+    /// Returns the whole acts, in the order in which they were added.
+    pub(crate) fn read(
+        &self,
+        is_whole: impl Fn(&[u8]) -> bool,
+    ) -> Result<Vec<Vec<u8>>, StoreError> {
         let bytes = unless_missing(fs::read(&self.path)).map_err(io_error_at(&self.path))?;
         let Some(bytes) = bytes else { return Ok(Vec::new()) };
-        let acts = decode_acts(&bytes).ok_or_else(|| self.wrong_magic_error())?;
+        let mut acts = decode_acts(&bytes).ok_or_else(|| self.wrong_magic_error())?;
+        acts.retain(|act| is_whole(act));
 
-        let is_truncated = file_length(&acts) < bytes.len() as u64;
-        if is_truncated {
+        if file_length(&acts) < bytes.len() as u64 {
             // Nothing shows whether one act is unfinished or many are gone.
-            tracing::error!(path = %self.path.display(), "the file is truncated; see `dela doctor`");
+            tracing::error!(path = %self.path.display(), "the file is damaged; see `dela doctor`");
             let set_aside = replace(&with_suffix(&self.path, DAMAGED), &bytes);
             let repaired = set_aside.and_then(|()| self.replace(&acts));
             if let Err(error) = repaired {
-                tracing::warn!(%error, "cannot set the truncated file aside; the next start tries again");
+                tracing::warn!(%error, "cannot set the damaged file aside; the next start tries again");
             }
         }
         Ok(acts)
@@ -114,7 +117,7 @@ mod tests {
     fn a_missing_file_has_no_acts() {
         let folder = tempfile::tempdir().unwrap();
 
-        assert!(Acts::beside(&folder.path().join("high-water")).read().unwrap().is_empty());
+        assert!(Acts::beside(&folder.path().join("high-water")).read(|_| true).unwrap().is_empty());
     }
 
     #[test]
@@ -126,10 +129,10 @@ mod tests {
         let first_of_nine_bytes = [0, 0, 0, 9, b't'];
         let mut file = OpenOptions::new().append(true).open(&acts.path).unwrap();
         file.write_all(&first_of_nine_bytes).unwrap();
-        assert_eq!(acts.read().unwrap(), [b"one", b"two"]);
+        assert_eq!(acts.read(|_| true).unwrap(), [b"one", b"two"]);
 
         acts.add(&[b"three".to_vec()]).unwrap();
-        assert_eq!(acts.read().unwrap(), [b"one".as_slice(), b"two", b"three"]);
+        assert_eq!(acts.read(|_| true).unwrap(), [b"one".as_slice(), b"two", b"three"]);
     }
 
     #[test]
@@ -137,7 +140,7 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let acts = Acts::beside(&folder.path().join("high-water"));
         fs::write(&acts.path, "något annat").unwrap();
-        let error = acts.read().unwrap_err().to_string();
+        let error = acts.read(|_| true).unwrap_err().to_string();
         assert!(error.contains("council-acts"), "{error}");
         assert_eq!(fs::read_to_string(&acts.path).unwrap(), "något annat");
     }

@@ -37,7 +37,7 @@ const LOCK: &str = ".lock";
 const VERSION: &str = "version";
 const OPENING: &str = "opening";
 const DAMAGED: &str = "damaged";
-const WITNESS: &str = "witness";
+pub(crate) const WITNESS: &str = "witness";
 
 /// How far the change log had been written at the last flush.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

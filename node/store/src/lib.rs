@@ -19,6 +19,7 @@ use std::time::{Duration, Instant};
 use dela_os::panics::OnPanic;
 use dela_os::subprocess::Program;
 use dela_protocol::catalogue::Catalogue;
+use dela_protocol::federation::Federation;
 use dela_protocol::id::{AgencyId, EntityId, FederationId};
 use dela_protocol::record::{Position, Record, RecordKind};
 use dela_protocol::store::{Batch, HighWater, Standing, Store};
@@ -43,6 +44,7 @@ mod recent_cache;
 mod removals;
 mod swap;
 mod tables;
+mod trial_open;
 mod versions;
 
 use bundle::{PackedRecord, RecordHeader};
@@ -106,6 +108,7 @@ pub struct SledStore {
     files: Mutex<EngineFiles>,
     has_unflushed_commits: AtomicBool,
     cache_bytes: u64,
+    examiner: Option<Program>,
 }
 
 /// The result of opening a store.
@@ -187,6 +190,7 @@ impl SledStore {
             files: Mutex::new(files),
             has_unflushed_commits: AtomicBool::new(false),
             cache_bytes: options.cache_bytes,
+            examiner: options.examiner,
         };
         Ok(Opened { store, set_aside })
     }
@@ -611,7 +615,7 @@ impl Store for SledStore {
     }
 
     fn acts(&self) -> Result<Vec<Vec<u8>>, StoreError> {
-        self.acts.read()
+        self.acts.read(|act| Federation::is_whole_act(act, &self.shared.federation))
     }
 
     fn add_acts(&mut self, acts: &[Vec<u8>]) -> Result<(), StoreError> {

@@ -95,7 +95,7 @@ fn move_contents(from: &Path, to: &Path) -> io::Result<()> {
 }
 
 /// Returns whether a path is one of the engine's own files, and not a marker file or `lost+found`.
-fn is_engine_file(path: &Path) -> bool {
+pub(crate) fn is_engine_file(path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     ["db", "conf", "blobs"].contains(&&*name) || name.starts_with("snap.")
 }

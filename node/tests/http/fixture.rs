@@ -759,6 +759,10 @@ async fn drive(world: Arc<Mutex<World>>, mut commands: mpsc::Receiver<Command>) 
                 assert!(reply.send(Ok(())).is_ok(), "the caller waits for the reply");
                 continue;
             }
+            Command::CheckStore { reply } => {
+                assert!(reply.send(Ok(None)).is_ok(), "the caller waits for the reply");
+                continue;
+            }
             Command::Piece { reply, .. } => {
                 // There is no other node.
                 assert!(reply.send(None).is_ok(), "the caller waits for the reply");

@@ -89,6 +89,18 @@ async fn an_expulsion_shows_its_consequences_and_needs_the_typed_name() {
 }
 
 #[tokio::test]
+async fn a_motions_reason_is_shown_as_a_public_statement_before_it_is_signed() {
+    let (node, federation) = node_with_only_seat();
+    let card = card_of_ekby(federation);
+    propose(&node, &motion_to_admit(&card)).await;
+
+    let path = format!("/share/federation/suspend?lang=en&agency={}&reason=Unpaid", card.id());
+    let question = Browser::sign_in(&node).await.page(&path).await;
+
+    assert_contains_all(&question, &["Public statement", "<q>Unpaid</q>"]);
+}
+
+#[tokio::test]
 async fn outstanding_votes_are_shown_before_and_after_voting() {
     // Norrlunda has the other seat.
     let (node, federation, _) = node_with_one_of_two_seats();
@@ -203,4 +215,20 @@ async fn the_only_deciding_seat_must_confirm_that_it_leaves() {
     let confirmed = post_to_federation(&node, "resignation", &json!({ "anyway": true })).await;
     assert_eq!(confirmed.status, StatusCode::CREATED);
     assert_eq!(confirmed.json::<Resignation>().amendment, None);
+}
+
+#[tokio::test]
+async fn a_recovery_key_is_new_each_time_and_another_file_is_refused() {
+    let (node, _) = node_with_only_seat();
+    let browser = Browser::sign_in(&node).await;
+    let download = async || browser.get("/share/recovery-key/new").await;
+    let register = async |file: &str| {
+        browser.send_files("/share/recovery-key?lang=en", &[], &[("key", file)]).await
+    };
+
+    let key = download().await;
+    assert_eq!(key.header("cache-control"), "no-store");
+    assert_ne!(key.text(), download().await.text());
+
+    assert_contains(&register("Bad;Besök").await.text(), "not a recovery key");
 }

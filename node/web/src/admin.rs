@@ -56,6 +56,7 @@ mod overview;
 mod placement;
 mod places;
 mod preview;
+mod recovery_key;
 mod removal;
 mod replicas;
 mod review;
@@ -239,6 +240,9 @@ pub(crate) fn slow_routes() -> Router<App> {
     Router::new()
         .route("/share/import/file", post(import::read_file))
         .route("/share/import/address", post(import::read_address))
+        .route(recovery_key::PATH, get(recovery_key::page).post(recovery_key::register))
+        .route(recovery_key::DOWNLOAD_PATH, get(recovery_key::download))
+        .route(health::ACCEPT_PATH, post(health::accept_single_copy))
         .route(setup::PATH, get(setup::page).post(setup::save))
         .route("/share/trash/restore", post(trash::restore))
         .route(editions::CURRENT_PATH, post(editions::make_current))

@@ -165,6 +165,7 @@ impl Services {
             Err(CombineError::Index(
                 IndexError::Rebuilding { .. }
                 | IndexError::Recovering { .. }
+                | IndexError::Withheld
                 | IndexError::Incomplete(_),
             )) => {
                 sleep(BURST).await;

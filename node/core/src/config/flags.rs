@@ -7,7 +7,7 @@ use clap::Args;
 use serde::Serialize;
 
 /// The settings that have a flag.
-#[derive(Debug, Clone, Default, Args, Serialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Args, Serialize)]
 pub struct Flags {
     /// Use this data folder for the keys, the store and the search index
     ///

@@ -66,6 +66,9 @@ pub struct FullConfig {
     pub sql: SqlSettings,
     /// The population table of comparisons, in place of those that specifications name.
     pub population: PopulationTable,
+    /// The settings file and the flags that it was loaded with.
+    #[serde(skip)]
+    sources: Option<(Option<PathBuf>, Flags)>,
 }
 
 /// The `[hub]` settings.
@@ -107,6 +110,7 @@ impl FullConfig {
             map: extract_setting(&sources, "map")?,
             oidc: extract_setting(&sources, "oidc")?,
             accessibility: extract_setting(&sources, "accessibility")?,
+            sources: Some((file.map(Path::to_owned), flags.clone())),
         };
         config.apply_disk_budget(&sources);
         if flags.http.is_some() {
@@ -119,6 +123,14 @@ impl FullConfig {
         config.replicas()?;
         config.site()?;
         Ok(config)
+    }
+
+    /// Returns the settings as a start would load them now.
+    pub fn load_again(&self) -> Result<Self, ConfigError> {
+        match &self.sources {
+            Some((file, flags)) => Self::load(file.as_deref(), flags),
+            None => Ok(self.clone()),
+        }
     }
 
     fn check_socket(&self) -> Result<(), ConfigError> {

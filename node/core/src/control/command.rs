@@ -8,6 +8,7 @@ use dela_protocol::key::SecretKey;
 use dela_protocol::pieces::PieceQuestion;
 use dela_protocol::record::{Position, Statement};
 use dela_protocol::replica::Policy;
+use dela_store::StoreError;
 use tokio::sync::{mpsc, oneshot};
 
 /// A command for the driver loop.
@@ -70,6 +71,20 @@ pub enum Command {
         /// Receives the result once the acts are durable, or the reason why one is invalid.
         reply: oneshot::Sender<Result<(), CommandRefused>>,
     },
+    /// Check the store's files, and write them again if they are damaged.
+    CheckStore {
+        /// Receives the damage, or the reason why the check failed.
+        reply: oneshot::Sender<Result<Option<StoreDamage>, StoreError>>,
+    },
+}
+
+/// Damage in the files of the open store.
+#[derive(Debug, Clone)]
+pub struct StoreDamage {
+    /// What was wrong, in English.
+    pub what: String,
+    /// Whether the files were written again from the store's cache and intact pages.
+    pub is_repaired: bool,
 }
 
 /// Why the driver refused a command.

@@ -112,11 +112,12 @@ impl DriverStatus {
             }
             GateState::Recovering if recovery.answers == 0 => {
                 "the store lacks records that the agency has published, and no peer that could \
-                 have them has been reached yet. If the node knows no working address, ask \
-                 another member for an invitation and run `dela federation join`. If no other \
-                 node holds the records any more, `delad --reset-catalogue` continues from a \
-                 restored backup, if there is one, or else without them; uploaded files that \
-                 lose their records move to the trash, and other nodes delete their replicas"
+                 have them has been reached yet. If no other node holds them, restore a backup \
+                 with `delad restore --replace`. If one does, ask another member for an \
+                 invitation and run `dela federation join`. As a last resort, `delad \
+                 --reset-catalogue` continues from a restored backup, if there is one, or else \
+                 without them; uploaded files that lose their records move to the trash, and \
+                 other nodes delete their replicas"
                     .to_owned()
             }
             GateState::Recovering if !self.is_member && recovery.records_wanted.is_none() => {

@@ -36,6 +36,10 @@ impl Driver {
             return Ok(());
         }
         let outputs = self.replica.resume_signing();
+        // As at a start, a node without peers waits for no confirmation.
+        if !self.network.knows_others() {
+            self.replica.skip_confirmation();
+        }
         self.perform_outputs(outputs);
         self.send_status()
     }

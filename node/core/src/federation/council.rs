@@ -316,6 +316,11 @@ impl Council {
         Ok(membership::card_to_text(&self.keys().card(federation, now)?))
     }
 
+    /// Returns the number of the agency's recovery keys.
+    pub fn recovery_key_count(&self) -> usize {
+        self.keys().agency.current().recovery_keys.len()
+    }
+
     /// Rotates the agency's key to the one that it committed to, and commits to a new one. Recovery
     /// keys in `new` replace the current ones.
     pub async fn rotate(&self, new: NewKey, now: Timestamp) -> Result<KeyChange, CouncilError> {

@@ -16,7 +16,7 @@ const CLOSED: &str = "closed";
 
 /// The progress of the first steps.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
-#[non_exhaustive]
+#[expect(clippy::struct_excessive_bools, reason = "the steps are done in any order")]
 pub struct FirstSteps {
     /// The agency has a name.
     pub is_named: bool,
@@ -24,6 +24,8 @@ pub struct FirstSteps {
     pub has_data: bool,
     /// It takes part in a federation together with others.
     pub has_colleagues: bool,
+    /// It has a recovery key. The steps do not wait for that, because a problem takes over.
+    pub has_recovery_key: bool,
 }
 
 impl OwnDetails {
@@ -68,6 +70,7 @@ impl OwnDetails {
             is_named: self.is_named(),
             has_data: has_sources || has_dataset,
             has_colleagues: federation.is_open() || (is_member && has_other_members),
+            has_recovery_key: self.recovery_key_count() > 0,
         }
     }
 

@@ -131,6 +131,11 @@ impl OwnDetails {
         self.0.council.index()
     }
 
+    /// Returns the number of the agency's recovery keys.
+    pub fn recovery_key_count(&self) -> usize {
+        self.0.council.recovery_key_count()
+    }
+
     pub(super) fn folder(&self) -> &Path {
         &self.0.folder
     }

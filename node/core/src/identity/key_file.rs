@@ -183,7 +183,7 @@ pub(super) fn write_key(
 
 /// Returns the key in a file if it is not encrypted, even if other users can read the file.
 pub fn read_plain(path: &Path) -> Option<SecretKey> {
-    parse(read_text(path, |_| false).ok()?.trim(), path, None).ok()
+    from_plain_text(&read_text(path, |_| false).ok()?)
 }
 
 /// Returns whether a file holds an encrypted key, even if other users can read the file.
@@ -195,6 +195,11 @@ pub fn is_locked(path: &Path) -> bool {
 fn is_whole_key(path: &Path) -> bool {
     let has_end = || read_text(path, |_| false).is_ok_and(|text| text.contains("-----END "));
     read_plain(path).is_some() || (is_locked(path) && has_end())
+}
+
+/// Returns the key in the text of a key file, if it is not encrypted.
+pub fn from_plain_text(text: &str) -> Option<SecretKey> {
+    parse(text.trim(), Path::new(""), None).ok()
 }
 
 fn parse(

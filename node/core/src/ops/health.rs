@@ -96,7 +96,7 @@ impl DataFolder {
     }
 
     /// Returns whether the agency could be recovered without its keys.
-    fn has_recovery_keys(&self) -> bool {
+    pub(crate) fn has_recovery_keys(&self) -> bool {
         identity::stated(&self.0).is_ok_and(|agency| !agency.current().recovery_keys.is_empty())
     }
 }

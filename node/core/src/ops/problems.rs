@@ -41,14 +41,17 @@ pub(crate) mod like_files;
 pub(crate) mod links;
 pub(crate) mod listings;
 pub(crate) mod membership;
+pub mod next_start;
 pub mod overdue;
 pub(crate) mod periods;
 pub(crate) mod redaction;
 pub mod settings;
 pub(crate) mod shared;
 pub(crate) mod sign_in;
+pub mod single_copy;
 pub(crate) mod sources;
 pub mod state;
+pub mod store;
 pub(crate) mod tables;
 pub(crate) mod tasks;
 pub(crate) mod tokens;
@@ -200,6 +203,7 @@ pub fn remedy_page(problem: &NodeProblem) -> Option<&'static str> {
         sources::KIND => "/share/sources",
         handover::KIND | withdrawals::KIND => "/share/datasets",
         council::KIND | membership::KIND => "/share/federation",
+        backup::KIND if problem.id.ends_with(single_copy::KEYS) => "/share/recovery-key",
         export::KIND if problem.id.ends_with(export::SETUP) => "/share/setup",
         _ => return None,
     })
@@ -289,6 +293,8 @@ pub struct ProblemTracker {
     pub(crate) tables: Arc<tables::Faults>,
     /// The check for damaged files.
     pub damage: state::DamageCheck,
+    /// The check of the store's files.
+    pub store: store::StoreCheck,
 }
 
 #[derive(Debug, Default)]

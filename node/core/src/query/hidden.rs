@@ -46,8 +46,11 @@ impl Hidden {
 
     /// Replaces the list in memory.
     pub(crate) fn replace(&self, list: &HiddenList) {
-        let entries = list.hidden.iter().map(|entry| (entry.id, entry.clone())).collect();
-        *self.entries.write() = entries;
+        // The id follows from the agency and the IRI, so damage to one of them reveals nothing.
+        let entries = list.hidden.iter().flat_map(|entry| {
+            [entry.id, EntityId::of(&entry.agency, &entry.iri)].map(|id| (id, entry.clone()))
+        });
+        *self.entries.write() = entries.collect();
     }
 
     /// Returns the list's item for an entry, if it is hidden.
@@ -62,24 +65,25 @@ impl Hidden {
 
     /// Returns the hidden entries that match a name.
     pub fn named(&self, name: &DatasetName) -> Vec<HiddenEntry> {
-        let entries = self.entries.read();
-        let fits = |entry: &&HiddenEntry| match name {
-            DatasetName::Id(id) => entry.id == *id,
+        let fits = |entry: &HiddenEntry| match name {
+            DatasetName::Id(id) => self.of(id).is_some_and(|known| known.id == entry.id),
             DatasetName::Prefix(digits) => entry.id.to_string().starts_with(digits),
             DatasetName::Iri(iri) => entry.iri == *iri,
         };
-        entries.values().filter(fits).cloned().collect()
+        self.list().hidden.into_iter().filter(fits).collect()
     }
 
     /// Returns the ids of an agency's hidden entries.
     pub fn among(&self, agency: &AgencyId) -> Vec<EntityId> {
         let entries = self.entries.read();
-        entries.values().filter(|entry| entry.agency == *agency).map(|entry| entry.id).collect()
+        entries.iter().filter(|(_, entry)| entry.agency == *agency).map(|(id, _)| *id).collect()
     }
 
     /// Returns all hidden entries.
     pub fn list(&self) -> HiddenList {
-        HiddenList { hidden: self.entries.read().values().cloned().collect() }
+        let entries = self.entries.read();
+        let listed = entries.iter().filter(|(id, entry)| entry.id == **id);
+        HiddenList { hidden: listed.map(|(_, entry)| entry.clone()).collect() }
     }
 }
 
@@ -111,6 +115,8 @@ mod tests {
         let hidden = Hidden::open(folder.path()).unwrap();
 
         assert_eq!(hidden.of(&entry.id), Some(entry.clone()));
+        // That id is not the one of its IRI, as after damage, so both are hidden.
+        assert!(hidden.hides(&EntityId::of(&entry.agency, &entry.iri)));
         assert_eq!(hidden.named(&DatasetName::Iri(entry.iri.clone())), [entry]);
     }
 

@@ -16,12 +16,7 @@ impl Index {
 
     /// Fails while this node withholds an agency's files.
     pub(crate) fn ensure_not_withheld(&self, agency: &AgencyId) -> Result<(), IndexError> {
-        if !self.withholds_files_of(agency) {
-            return Ok(());
-        }
-        let reason = "the node has been restored, and serves its agency's files again when the other \
-                      members have answered, or when staff have checked them and run `dela resume`";
-        Err(IndexError::Recovering { reason: reason.to_owned() })
+        if self.withholds_files_of(agency) { Err(IndexError::Withheld) } else { Ok(()) }
     }
 
     /// Returns the files that become public when the withholding ends. Reads the disk.

@@ -3,8 +3,8 @@
 use dela_catalogue::language::{Language, Words, words};
 use dela_os::clock::now;
 use dela_protocol::api::{
-    Extended, HealthChecks, HealthPart, HealthReport, HealthState, NodeState, Role, SourcesStatus,
-    Status,
+    Extended, HealthChecks, HealthPart, HealthReport, HealthState, NodeProblem, NodeState, Role,
+    SourcesStatus, Status,
 };
 use dela_protocol::time::Timestamp;
 
@@ -18,11 +18,13 @@ use crate::oidc::Provider;
 use crate::ops::disk_usage::DiskMeter;
 use crate::ops::health::{DataFolder, Examined, Localiser, files, links, records, replicas, space};
 use crate::ops::mail::Mailer;
+use crate::ops::problems::next_start::StartCheck;
 use crate::ops::problems::settings::SettingFault;
+use crate::ops::problems::single_copy::{self, Exposed};
 use crate::ops::problems::{self, CurrentProblems, ProblemTracker, Survey};
 use crate::publish::community::inbox::{Inbox, Received};
 use crate::publish::storage::own_files::Depth;
-use crate::publish::{Publisher, Withdrawals};
+use crate::publish::{PublishError, Publisher, Withdrawals};
 use crate::query::{Index, IndexError};
 use crate::replicas::Replicas;
 use crate::tasks::TaskMonitor;
@@ -60,6 +62,8 @@ pub struct HealthReporter<'a> {
     pub disk: Option<&'a DiskMeter>,
     /// The wrong settings that the node runs with.
     pub setting_faults: &'a [SettingFault],
+    /// The checks of a start, if the node has settings.
+    pub start_check: Option<&'a StartCheck>,
     /// The start times of the problems.
     pub tracker: &'a ProblemTracker,
     /// The results of background work.
@@ -170,6 +174,17 @@ impl HealthReporter<'_> {
         Ok(self.health_with(&self.status()?, language).1)
     }
 
+    /// Accepts that the keys or files which now exist on this machine only have no other copy.
+    /// Returns the problems that this ends.
+    pub fn accept_single_copy(&self, language: Language) -> Result<Vec<NodeProblem>, PublishError> {
+        let mut problems = self.problems(language)?.list;
+        problems.retain(single_copy::is_acceptable);
+        if let Some(data) = self.folder.path() {
+            single_copy::accept(data, &problems).map_err(PublishError::Disk)?;
+        }
+        Ok(problems)
+    }
+
     /// Returns the state of replicas in numbers, if the node has a replica service.
     pub fn replica_figures(&self) -> Option<ReplicaFigures> {
         self.replicas.map(|service| figures(service, &self.index.own(), now()))
@@ -198,6 +213,8 @@ impl HealthReporter<'_> {
     fn survey_services(&self, survey: &mut Survey, now: Timestamp, depth: Depth, say: Localiser) {
         problems::tasks::survey(self.tasks, survey, say);
         survey.found.extend(problems::settings::find(self.setting_faults, say));
+        survey.found.extend(self.start_check.and_then(|check| check.find(depth, say)));
+        survey.found.extend(self.tracker.store.find(depth, say));
         if let Some(data) = self.folder.path() {
             survey.found.extend(self.tracker.damage.find(data, depth, say));
             survey.found.extend(problems::membership::incomplete_move(data, say));
@@ -310,12 +327,25 @@ impl HealthReporter<'_> {
         let role = roles.role.is_some().then(|| problems::hubs::role(&roles));
         examined.observe(survey, role, now, say);
 
+        if let Some(data) = self.folder.path() {
+            survey.found.extend(single_copy::find(data, self.exposed(figures.as_ref()), now, say));
+        }
         self.observe_files(survey, figures.as_ref(), depth, say);
         links::observe(survey, self.index.links(), say);
         records::observe(survey, self.index, say);
         if let Some(disk) = self.disk {
             let usage = if matches!(depth, Depth::Thorough) { disk.fresh() } else { disk.recent() };
             space::observe(survey, &usage, say);
+        }
+    }
+
+    /// Returns what only a backup would bring back. Keys matter once something depends on them.
+    fn exposed(&self, figures: Option<&ReplicaFigures>) -> Exposed {
+        let has_dataset = self.index.own_datasets().is_ok_and(|mut all| all.next().is_some());
+        let is_in_use = has_dataset || self.index.live_federation().members().nth(1).is_some();
+        Exposed {
+            keys: is_in_use && !self.folder.has_recovery_keys(),
+            editions: figures.map_or(0, |figures| figures.single_copies),
         }
     }
 

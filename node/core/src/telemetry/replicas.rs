@@ -21,6 +21,8 @@ pub struct ReplicaFigures {
     pub shortfalls: Vec<(Shortfall, u64)>,
     /// The agency's files that have no verified holder.
     pub without_replica: u64,
+    /// Those of them that no other agency is copying.
+    pub single_copies: u64,
     /// Those of them for which no agency has or offers room.
     pub without_room: u64,
     /// The space that this node offers.

@@ -352,6 +352,16 @@ const ACTIONS: &[(&[&str], &str, &str)] = &[
         "started|start a job",
     ),
     (
+        &["POST /share/health/accept", "POST /api/v1/problems/accept-single-copy"],
+        "godtog|godta att nycklar eller filer bara finns på en maskin",
+        "accepted|accept that keys or files exist on one machine only",
+    ),
+    (
+        &["POST /share/recovery-key"],
+        "registrerade|registrera en återställningsnyckel",
+        "registered|register a recovery key",
+    ),
+    (
         &["POST /share/health/mail", "POST /api/v1/mail/test"],
         "skickade|skicka ett testmeddelande",
         "sent|send a test e-mail",

@@ -59,6 +59,28 @@ pub(crate) async fn problems(
     Ok(Json(current.list.into()))
 }
 
+/// Accept that keys or files exist on one machine only
+///
+/// Ends the problems `backup-single-copy-keys` and `backup-single-copy-files` for good, if the node
+/// has them now.
+#[utoipa::path(
+    post,
+    path = "/api/v1/problems/accept-single-copy",
+    operation_id = "accept_single_copy",
+    tag = "node",
+    security(("token" = ["govern"])),
+    params(LanguageParameter),
+    responses((status = 200, body = NodeProblemList, description = "The accepted problems"))
+)]
+pub(crate) async fn accept_single_copy(
+    app: App,
+    mut parameters: Parameters,
+) -> ApiResult<Json<NodeProblemList>> {
+    let language = parameters.language()?;
+    parameters.finish()?;
+    Ok(Json(blocking(move || app.reporter().accept_single_copy(language)).await?.into()))
+}
+
 /// Send a test e-mail to the configured recipients
 #[utoipa::path(
     post,

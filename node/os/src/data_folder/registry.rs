@@ -450,6 +450,9 @@ pub const REGISTRY: &[Name] = &[
     Name::new("oidc-rejected", "Exists while the identity provider rejects the node", NONE)
         .sealed("dela oidc-rejected 1")
         .rebuilt(),
+    Name::new("single-copy", "What staff accept to have on one machine only", "They are asked again.")
+        .encoded(Json)
+        .rebuilt(),
     Name::new("first-steps", "Whether the web UI shows the first steps", NONE).rebuilt(),
     Name::new("reload-failed", "Exists after a failed reload", NONE).rebuilt().left_out(),
     Name::new("http-address", "The running node's HTTP address", NONE).rebuilt().left_out(),

@@ -13,16 +13,13 @@ use std::path::{Path, PathBuf};
 
 use dela_core::identity;
 use dela_os::atomic_file::{self, unless_missing};
-use dela_os::data_folder::{self, BEFORE_RESTORE};
+use dela_os::data_folder::{self, BEFORE_RESTORE, RESTORING};
 use dela_os::{disk, transfer};
 use dela_protocol::time::Timestamp;
 
 use super::{BackupError, file_error, is_identity_file, sorted_names};
 
-/// The name of the draft in the data folder.
-const RESTORING: &str = "restoring";
-
-/// The name of its part on another volume, to which the draft has a link.
+/// The name of the draft's part on another volume, to which the draft has a link.
 const ON_VOLUME: &str = "restoring.draft";
 
 /// The lock that keeps a node from starting during the restore.

@@ -188,17 +188,17 @@ fn parse_name(name: &str) -> Option<(&str, u64)> {
     Some((parts.next()?, parts.next()?.parse().ok()?))
 }
 
-/// Returns the newest dated backup of each agency in a folder, by the agency's short id.
-pub(super) fn newest_of_each_agency(folder: &Path) -> std::io::Result<BTreeMap<String, PathBuf>> {
+/// Returns the dated backups in a folder by their agency's short id, oldest first.
+pub(super) fn by_agency(folder: &Path) -> std::io::Result<BTreeMap<String, Vec<PathBuf>>> {
     let names = sorted_names(folder)?;
     let mut dated: Vec<_> =
         names.iter().filter_map(|name| Some((parse_name(name)?, name))).collect();
-    // The last one of an agency stays in the map.
     dated.sort_unstable();
-    Ok(dated
-        .into_iter()
-        .map(|((agency, _), name)| (agency.to_owned(), folder.join(name)))
-        .collect())
+    let mut backups = BTreeMap::<_, Vec<_>>::new();
+    for ((agency, _), name) in dated {
+        backups.entry(agency.to_owned()).or_default().push(folder.join(name));
+    }
+    Ok(backups)
 }
 
 fn has_gone_back(data: &Path) -> bool {

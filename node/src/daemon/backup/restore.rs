@@ -121,8 +121,7 @@ fn prepare_draft(
     let findings = sink.inspection.finish(integrity)?;
 
     let ready_for_start = || {
-        let knows_takedowns =
-            args.replace && carry_over(data, &draft.path)?;
+        let knows_takedowns = args.replace && carry_over(data, &draft.path)?;
         // Nothing has changed before a move, and nobody else can reach a rehearsal.
         if !knows_takedowns && !args.resume && !args.rehearsal {
             went_back::withhold_files(&draft.path, true)?;

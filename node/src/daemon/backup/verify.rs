@@ -13,7 +13,7 @@ use super::inspection::{Findings, Inspection, count_entries};
 use super::reader::{ReadError, Source};
 use super::{BackupError, LABEL, Outcome, file_error, generations};
 
-/// Verifies a backup, or the newest in a folder of dated ones. Damage is recorded in `data`, if that
+/// Verifies a backup, or each in a folder of dated ones. Damage is recorded in `data`, if that
 /// is the data folder whose backups go there.
 pub(crate) fn verify(path: &Path, data: Option<&Path>) -> Result<Outcome, BackupError> {
     let mut outcome = Outcome::default();
@@ -42,24 +42,24 @@ pub(crate) fn verify(path: &Path, data: Option<&Path>) -> Result<Outcome, Backup
     Ok(outcome)
 }
 
-/// Returns the backups that a path stands for. In a folder of dated backups, that is the newest of the
-/// node's agency, or else the newest of each.
+/// Returns the backups that a path stands for. In a folder of dated backups, those are the ones of the
+/// node's agency, or else all.
 fn backups_at(path: &Path, data: Option<&Path>) -> Result<Vec<PathBuf>, BackupError> {
     if !path.is_dir() || path.join(LABEL).exists() {
         return Ok(vec![path.to_owned()]);
     }
 
-    let mut newest = generations::newest_of_each_agency(path).map_err(file_error(path))?;
+    let mut dated = generations::by_agency(path).map_err(file_error(path))?;
     if let Some(data) = data
         && let Ok(agency) = identity::stated(data)
-        && let Some(backup) = newest.remove(&agency.id().short())
+        && let Some(backups) = dated.remove(&agency.id().short())
     {
-        return Ok(vec![backup]);
+        return Ok(backups);
     }
-    if newest.is_empty() {
+    if dated.is_empty() {
         return Err(BackupError::NoBackup(path.to_owned()));
     }
-    Ok(newest.into_values().collect())
+    Ok(dated.into_values().flatten().collect())
 }
 
 fn summary(backup: &Path, findings: &Findings) -> String {
@@ -88,5 +88,5 @@ fn record_failure(data: &Path, backup: &Path, failure: &str) -> std::io::Result<
     let Some(destination) = destinations.into_iter().find(Destination::is_known) else {
         return Ok(());
     };
-    disk::with_reserve(data, || destination.clone().save_failure(data, now(), failure))
+    disk::with_reserve(data, || destination.clone().save_damage(data, now(), failure))
 }

@@ -8,7 +8,7 @@ use dela_protocol::api::{HealthPart, HealthState};
 use maud::{Html, html};
 
 use super::AdminUi;
-use super::auth::{SignedIn, Submitted};
+use super::auth::{SignedIn, Submitted, run_blocking};
 use super::findings::technical;
 use super::layout::redirect_to_fragment;
 use crate::i18n::admin::{self as msg, failures};
@@ -20,6 +20,7 @@ pub(super) mod problems;
 
 pub(super) const PATH: &str = "/share/health";
 pub(super) const MAIL_PATH: &str = "/share/health/mail";
+pub(super) const ACCEPT_PATH: &str = "/share/health/accept";
 pub(super) const NAME: Words = words("Driftstatus", "Node health");
 
 const ELSEWHERE: Words = words(
@@ -48,6 +49,15 @@ pub(super) async fn page(app: App, signed: SignedIn) -> Response {
 pub(super) async fn test_mail(app: App, Submitted { signed, .. }: Submitted) -> PageResult {
     let done = if app.test_mail().await.is_ok() { "mail" } else { "problems" };
     redirect_to_fragment(signed.language(), PATH, [("done", done)], done)
+}
+
+pub(super) async fn accept_single_copy(
+    app: App,
+    Submitted { signed, .. }: Submitted,
+) -> PageResult {
+    let language = signed.language();
+    run_blocking(move || Ok(app.reporter().accept_single_copy(language)?)).await?;
+    redirect_to_fragment(language, PATH, [], "problems")
 }
 
 fn mail_section(ui: &AdminUi<'_>, recipients: Option<String>, is_sent: bool) -> Html {

@@ -16,9 +16,9 @@ use dela_os::clock::now;
 use maud::{Html, html};
 
 use self::form::DetailsForm;
-use super::AdminUi;
 use super::auth::{SignedIn, Submitted, begin_upload, run_blocking};
 use super::layout::{redirect, reject_with};
+use super::{AdminUi, recovery_key};
 use crate::i18n::setup as msg;
 use crate::page::{PageResult, page_not_found, with_status};
 
@@ -89,6 +89,8 @@ fn details_page(form: &DetailsForm<'_>, notices: &Html) -> Html {
         (notices)
         p { (ui.text(msg::LEAD)) }
         (form.markup())
+        h2 #recovery-key { (ui.text(recovery_key::TITLE)) }
+        (recovery_key::section(ui, form.details.recovery_key_count()))
         (portal_urls(form))
     };
     ui.in_layout(ui.text(msg::TITLE), PATH, &main)
@@ -191,7 +193,7 @@ fn logo_bytes_max() -> usize {
 }
 
 /// Reads a part to its end, and keeps its first `bytes_max` bytes.
-async fn read_part(
+pub(super) async fn read_part(
     part: &mut Part<'_>,
     bytes: &mut Vec<u8>,
     bytes_max: usize,

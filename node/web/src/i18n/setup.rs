@@ -6,9 +6,10 @@ use dela_catalogue::language::{Words, words};
 
 pub(crate) const FIRST_STEPS: Words = words("Kom igång", "Get started");
 pub(crate) const FIRST_STEPS_TEXT: Words =
-    words("Tre steg, i vilken ordning du vill.", "Three steps, in any order.");
+    words("Fyra steg, i vilken ordning du vill.", "Four steps, in any order.");
 pub(crate) const STEP_AGENCY: Words = words("Berätta vilka ni är", "Name your agency");
 pub(crate) const STEP_DATA: Words = words("Publicera era första data", "Publish your first data");
+pub(crate) const STEP_KEY: Words = words("Spara en återställningsnyckel", "Save a recovery key");
 pub(crate) const STEP_COLLEAGUES: Words = words("Samarbeta med andra", "Work with others");
 pub(crate) const IS_DONE: Words = words("Klart", "Done");
 pub(crate) const EDIT: Words =

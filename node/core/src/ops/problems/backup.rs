@@ -135,9 +135,8 @@ fn destination_problems(folder: &Path, now: Timestamp, say: Localiser) -> Vec<Pr
                 1 => "failed".to_owned(),
                 _ => format!("failed {}", destination.key()),
             };
-            found.push(
-                failure_problem(&subject, &destination.path, *at, say).with_detail(error.clone()),
-            );
+            let problem = if destination.has_damage { damage_problem } else { failure_problem };
+            found.push(problem(&subject, &destination.path, *at, say).with_detail(error.clone()));
         } else if destination.made_at() != latest {
             // The age of the latest backup has a problem of its own.
             found.extend(overdue_problem(destination, now, say));
@@ -162,6 +161,21 @@ fn failure_problem(subject: &str, path: &str, at: Timestamp, say: Localiser) -> 
         format!("The latest attempt to make a backup to {path} failed ({}).", day(at)),
     );
     Problem::new(KIND, subject, cause, destination_remedy(say)).since(at)
+}
+
+fn damage_problem(subject: &str, path: &str, at: Timestamp, say: Localiser) -> Problem {
+    let path = quoted(path);
+    let cause = say.of(
+        format!("En säkerhetskopia i {path} är skadad."),
+        format!("A backup in {path} is damaged."),
+    );
+    let remedy = say.of(
+        "Be IT att kontrollera disken, radera den skadade kopian och göra en ny. `delad backup \
+         --verify PLATS` visar vilken det är.",
+        "Ask the operator to check the disk, delete the damaged backup and make a new one. `delad \
+         backup --verify DESTINATION` names it.",
+    );
+    Problem::new(KIND, subject, cause, remedy).since(at)
 }
 
 fn overdue_problem(destination: &Destination, now: Timestamp, say: Localiser) -> Option<Problem> {

@@ -18,7 +18,7 @@ use crate::tasks::{Backoff, Work};
 pub(crate) const KIND: &str = "state";
 
 /// How often metrics and notifications read all state files again. There may be thousands.
-const SCAN_EVERY: Duration = Duration::from_secs(5 * 60);
+pub(super) const SCAN_EVERY: Duration = Duration::from_secs(5 * 60);
 
 /// How often the editions in the trash and those that are held are hashed, as shared files are.
 const HASH_EVERY: Duration = Duration::from_secs(24 * 60 * 60);

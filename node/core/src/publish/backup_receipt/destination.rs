@@ -3,6 +3,7 @@
 //! Each destination has a file of its own, because backups to several may run at the same time.
 
 use core::time::Duration;
+use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
@@ -33,8 +34,12 @@ pub struct Destination {
     every_hours: Option<u32>,
     /// Whether it is a folder that gets every backup. A file may be one of several that take turns.
     is_folder: bool,
+    /// Whether its backups go to a program or to another file system than the data folder's.
+    is_elsewhere: bool,
     /// The time and the error of the latest attempt or verification, if it failed.
     pub(crate) failure: Option<(Timestamp, String)>,
+    /// Whether that was a verification, which found a damaged backup.
+    pub(crate) has_damage: bool,
 }
 
 impl Destination {
@@ -58,6 +63,21 @@ impl Destination {
     /// Returns whether the data folder has a record of it.
     pub fn is_known(&self) -> bool {
         self.last_used_at().is_some()
+    }
+
+    /// Notes where a complete backup went: to a program, or else to the destination's path.
+    #[must_use]
+    pub fn reached(mut self, data: &Path, has_command: bool) -> Self {
+        let device = |path: &Path| path.metadata().map(|metadata| metadata.dev()).ok();
+        let is_other_device =
+            device(Path::new(&self.path)).is_some_and(|own| Some(own) != device(data));
+        self.is_elsewhere = has_command || self.path == "-" || is_other_device;
+        self
+    }
+
+    /// Returns whether it has a backup that would outlast the data folder's disk.
+    pub(crate) const fn survives_the_disk(&self) -> bool {
+        self.is_elsewhere
     }
 
     /// Records a complete backup, and forgets the destinations that are no longer used.
@@ -85,7 +105,13 @@ impl Destination {
 
     /// Records a failure, because nobody may read the output of a scheduled backup.
     pub fn save_failure(mut self, data: &Path, at: Timestamp, error: &str) -> io::Result<()> {
-        self.failure = Some((at, error.to_owned()));
+        (self.failure, self.has_damage) = (Some((at, error.to_owned())), false);
+        self.save(data)
+    }
+
+    /// Records that one of its backups failed its verification.
+    pub fn save_damage(mut self, data: &Path, at: Timestamp, error: &str) -> io::Result<()> {
+        (self.failure, self.has_damage) = (Some((at, error.to_owned())), true);
         self.save(data)
     }
 

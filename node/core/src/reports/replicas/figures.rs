@@ -52,6 +52,12 @@ pub fn figures(replicas: &Replicas, own: &AgencyId, now: Timestamp) -> ReplicaFi
         own_files: count(files.len()),
         shortfalls: shortfalls.filter(|(_, files)| *files > 0).collect(),
         without_replica: count(without_replica.count()),
+        single_copies: count(
+            reasons_without_replica
+                .clone()
+                .filter(|reason| *reason != Shortfall::InProgress)
+                .count(),
+        ),
         without_room: count(
             reasons_without_replica.filter(|reason| lacks_room.contains(reason)).count(),
         ),

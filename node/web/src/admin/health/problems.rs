@@ -1,14 +1,14 @@
 //! The list of problems, on the overview and on the node health page.
 
 use dela_catalogue::language::{Words, words};
-use dela_core::ops::problems::remedy_page;
+use dela_core::ops::problems::{remedy_page, single_copy};
 use dela_protocol::api::{HealthState, NodeProblem};
 use maud::{Html, html};
 
-use super::{PATH, page_for};
+use super::{ACCEPT_PATH, PATH, page_for};
 use crate::admin::findings::technical;
 use crate::admin::{AdminUi, files, govern, held, jobs, links, setup};
-use crate::admin::{tokens, went_back};
+use crate::admin::{recovery_key, tokens, went_back};
 use crate::components::time;
 use crate::i18n;
 use crate::i18n::admin::failures;
@@ -23,13 +23,20 @@ const REVIEW: Words = words("Granska", "Review");
 const SINCE: Words = words("Sedan", "Since");
 pub(in crate::admin) const DATASET: Words = words("Öppna datamängden", "Open the dataset");
 const SHOW_ALL: Words = words("Visa alla problem", "Show all problems");
+const ACCEPT_TEXT: Words = words(
+    "Om servern kopieras på något annat sätt, eller om ni tar risken, kan ni godta det som bara \
+     finns på den här maskinen. Frågan kommer inte tillbaka.",
+    "If the server is copied in some other way, or if you take the risk, you can accept what exists \
+     only on this machine. You will not be asked again.",
+);
+const ACCEPT: Words = words("Godta en enda kopia", "Accept a single copy");
 const UNKNOWN: Words = words(
     "Det går inte att kontrollera om något behöver åtgärdas.",
     "It is not possible to check whether anything needs attention.",
 );
 
 /// The names of the pages with remedies.
-const PAGES: [(&str, Words); 9] = [
+const PAGES: [(&str, Words); 10] = [
     ("/share/datasets", i18n::admin::OWN),
     (held::PATH, held::NAME),
     (jobs::PATH, i18n::jobs::NAME),
@@ -37,6 +44,7 @@ const PAGES: [(&str, Words); 9] = [
     ("/share/sources", i18n::admin::SOURCES),
     (govern::PATH, i18n::general::FEDERATION),
     (setup::PATH, i18n::setup::TITLE),
+    (recovery_key::PATH, recovery_key::TITLE),
     (went_back::PATH, went_back::TITLE),
     (tokens::PATH, tokens::NAME),
 ];
@@ -65,6 +73,12 @@ pub(super) fn all(ui: &AdminUi<'_>, problems: &[NodeProblem]) -> Html {
             section #problems {
                 h2 { (ui.text(TITLE)) }
                 ul.own.problems { @for problem in problems { (problem_item(ui, problem)) } }
+                @if problems.iter().any(single_copy::is_acceptable) && ui.may_open(ACCEPT_PATH) {
+                    (ui.form(ACCEPT_PATH, &[], &html! {
+                        p { (ui.text(ACCEPT_TEXT)) }
+                        p { button.button.second #accept-single-copy { (ui.text(ACCEPT)) } }
+                    }))
+                }
             }
         }
     }

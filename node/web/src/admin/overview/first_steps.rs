@@ -1,4 +1,5 @@
-//! The guide on a new node's overview: name the agency, share data, and work with others.
+//! The guide on a new node's overview: name the agency, share data, work with others, and save a
+//! recovery key.
 
 use dela_catalogue::language::Words;
 use dela_core::federation::first_steps::FirstSteps;
@@ -7,10 +8,10 @@ use dela_core::site::details::Field;
 use maud::{Html, html};
 
 use crate::admin::setup::form::DetailsForm;
-use crate::admin::{AdminUi, govern, setup};
+use crate::admin::{AdminUi, govern, recovery_key, setup};
 use crate::i18n::{council, setup as msg};
 
-/// Returns the three steps. `file_form` is the form for choosing a data file.
+/// Returns the four steps. `file_form` is the form for choosing a data file.
 pub(super) fn guide(
     ui: &AdminUi<'_>,
     details: &OwnDetails,
@@ -29,6 +30,14 @@ pub(super) fn guide(
             p { (link(setup::PATH, msg::EDIT)) }
         } @else {
             (DetailsForm { ui, details, values: &current, faults: &[], is_in_guide: true }.markup())
+        }
+    };
+
+    let key_step = html! {
+        @if steps.has_recovery_key {
+            p { (link(recovery_key::PATH, recovery_key::TITLE)) }
+        } @else {
+            (recovery_key::section(ui, 0))
         }
     };
 
@@ -61,6 +70,7 @@ pub(super) fn guide(
                 (step(ui, "step-agency", msg::STEP_AGENCY, steps.is_named, &agency_step))
                 (step(ui, "step-data", msg::STEP_DATA, steps.has_data, &data_step))
                 (step(ui, "step-federation", msg::STEP_COLLEAGUES, steps.has_colleagues, &colleagues_step))
+                (step(ui, "step-key", msg::STEP_KEY, steps.has_recovery_key, &key_step))
             }
             (ui.form(setup::DISMISS_PATH, &[], &html! {
                 button.plain #dismiss-steps type="submit" { (ui.text(msg::DISMISS)) }
