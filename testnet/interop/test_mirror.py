@@ -43,7 +43,8 @@ def test_the_copy_follows_editions_removals_and_a_rollback(trial):
     require(node.dela("put", "karta.bin", "--dataset", second, "--force"))
     assert copied() == {first: 20, second: 0}
     trial.stop(node.name)
-    shutil.copytree(node.data, "snapshot")
+    # Unlike a copy, a snapshot leaves no sign in the folder.
+    shutil.copytree(node.data, "snapshot", ignore=shutil.ignore_patterns("provenance"))
     node.start()
     assert mirror(node.url).startswith("0 updated"), "a restart keeps the position"
 

@@ -35,7 +35,7 @@ def test_backing_up_restoring_and_moving(server):
     for number in rounds(server):
         dataset = server.publish(f"Grants {number}")
         server.follow(back_up)
-        require(server.type(f"dela put --remove grants.csv --dataset {dataset}"))
+        require(server.type("rm /var/lib/dela/files/*"))
         server.follow(restore)
         assert server.has_rows(dataset) and not is_healthy_for_token()
         server.follow(resume, move)

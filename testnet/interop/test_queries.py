@@ -117,6 +117,9 @@ class Dela:
         if form == "csv":
             names, *lines = csv.reader(io.StringIO(body.decode(), newline=""))
             are_numbers = [column.kind == "number" for column in case.columns]
+            # The tables have one text that could run as a formula, and it must be escaped.
+            assert not any(cell.startswith("=") for line in lines for cell in line)
+            lines = [[cell.replace("'=", "=") for cell in line] for line in lines]
             rows = [list(map(parse_text, line, are_numbers)) for line in lines]
             return Result(total, names, rows)
         return read_parquet(total, body)

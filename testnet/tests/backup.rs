@@ -85,6 +85,7 @@ fn a_lone_node_comes_back_byte_for_byte_whether_it_ran_or_not() {
         node.lose_disk_and_restore("backup.tar");
         node.start_until(NodeState::Ready);
 
+        node.dela(&["resume"]);
         assert_eq!(warnings, "");
         assert_eq!(signed_state(&node, [&dataset, &note]), before);
         assert_eq!(node.download_text(&dataset, "prover.csv").unwrap(), SECOND_CSV);
@@ -126,6 +127,7 @@ fn no_check_is_green_for_a_backup_or_a_node_with_a_replaced_key() {
     let [node, _peer] = start_node_and_peer();
     let dataset = node.publish("Badvatten");
     node.back_up_to("old-key.tar");
+    node.dela(&["doctor", "--accept-single-copy"]);
     assert_doctor_passes_with(&node, "backup ✓");
 
     node.client.change_key(&NewKey::default()).unwrap();
@@ -243,6 +245,7 @@ fn a_node_that_had_peers_uses_its_backup_only_after_a_catalogue_reset() {
     node.back_up_to("backup.tar");
     node.lose_disk_and_restore("backup.tar");
     node.start_with_catalogue_reset();
+    node.dela(&["resume"]);
     assert_eq!(node.download_text(&dataset, "prover.csv").unwrap(), FIRST_CSV);
 }
 
@@ -271,6 +274,7 @@ fn after_a_lost_store_files_wait_in_the_trash_and_the_backup_is_not_replaced() {
     node.back_up_to("after-reset.tar");
     node.lose_disk_and_restore("after-reset.tar");
     node.start_until(NodeState::Ready);
+    node.dela(&["resume"]);
     node.client.restore_trashed("prover.csv", &RestoreOptions::default()).unwrap();
     assert_eq!(node.download_text(&dataset, "prover.csv").unwrap(), FIRST_CSV);
 }
@@ -288,6 +292,7 @@ fn a_new_backup_keeps_the_intact_copy_of_a_file_that_was_damaged_since() {
 
     node.lose_disk_and_restore("backup.tar");
     node.start_until(NodeState::Ready);
+    node.dela(&["resume"]);
     assert_eq!(node.download_text(&dataset, "prover.csv").unwrap(), FIRST_CSV);
 }
 
@@ -307,6 +312,7 @@ fn a_backup_of_release_0_1_0_restores_datasets_and_notes_and_keeps_its_files() {
     assert_contains(&node.client.note(note).unwrap().json, "Så räknade vi gungorna");
     node.wait_for_files_in_trash(4);
 
+    node.dela(&["resume"]);
     let mut options = RestoreOptions::default();
     assert!(node.client.restore_trashed(edition_hash, &options).is_err(), "its name is not known");
     options.dataset = Some(playgrounds.to_owned());

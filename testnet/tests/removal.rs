@@ -561,7 +561,8 @@ fn a_restored_agency_recovers_although_its_withdrawal_has_erased_a_record_at_its
     table.readmit_publisher();
     publisher.start_until(NodeState::Ready);
 
-    holder.wait_until_all_agree_on_datasets(2);
+    // The withdrawal has reached the peer in spite of the suspension.
+    holder.wait_until_all_agree_on_datasets(1);
     publisher.wait_for_files_in_trash(1);
     for node in [&holder, &publisher] {
         table.assert_not_served_by(node);
@@ -587,6 +588,8 @@ fn links_and_tokens_wait_for_a_person_when_a_peer_reveals_that_the_data_folder_i
     let old_copy = publisher.work_file("copy");
     publisher.stop();
     run(Command::new("cp").arg("-a").arg(&publisher.data).arg(&old_copy)).expect_success();
+    // Unlike a copy, a snapshot leaves no sign in the folder.
+    fs::remove_file(format!("{old_copy}/provenance")).unwrap();
 
     publisher.start_until(NodeState::Ready);
     table.share_file_beside("later.txt", "later");

@@ -114,14 +114,13 @@ fn a_copied_data_folder_signs_nothing_until_a_person_confirms_it() {
     assert_eq!(node.download_text(&dataset, FILE).unwrap(), GOOD);
 
     node.dela(&["resume", "--only-node"]);
-    node.wait_until_may_publish();
     node.publish("Ny");
 }
 
 #[test]
 fn a_member_withdraws_above_its_quota_and_while_it_is_suspended() {
     let [council, member] = start_chartered_federation("");
-    let datasets = ["Ett", "Två", "Tre", "Fyra"].map(|title| member.publish(title));
+    let datasets = ["Skolor", "Parker", "Gator", "Bad"].map(|title| member.publish(title));
     council.wait_for_searchable_datasets(4);
 
     council.dela(&["federation", "quota", &member.name, "2", "--yes"]);

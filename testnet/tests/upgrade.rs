@@ -60,6 +60,8 @@ fn launch_from(release: &str, source: Source) -> Node {
     node.delad(&["restore", fixture(release, "backup.tar").to_str().unwrap()]);
     // The fixture's federation has no other node here to recover from.
     node.launch_with_arguments("--reset-catalogue");
+    node.wait_until_may_publish();
+    node.dela(&["resume"]);
     node
 }
 

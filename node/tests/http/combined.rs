@@ -26,6 +26,7 @@ use super::{Answer, assert_contains, assert_lacks, get, send, send_as_operator};
 
 mod batches;
 mod gaps;
+mod quoted;
 mod responses;
 mod short;
 mod sums;

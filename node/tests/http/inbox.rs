@@ -98,7 +98,8 @@ async fn every_field_is_checked_for_personal_data_before_a_message_is_published(
     ] {
         let stopped = message.publish_without_text(&[(field, personal_data)]).await;
         let has_number = personal_data.contains(IDENTITY_NUMBER);
-        let advice = if has_number { "number. Remove it." } else { "confirm that it may be public" };
+        let advice =
+            if has_number { "number. Remove it." } else { "confirm that it may be public" };
         assert_contains_all(&stopped.text(), &[advice, personal_data]);
     }
     let declined = message.publish_without_text(&[("state", "declined")]).await;

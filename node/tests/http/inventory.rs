@@ -178,3 +178,24 @@ async fn marked_rows_are_left_out_and_renumbered_rows_are_refused() {
     assert_contains(&problem.detail, reason);
     assert_eq!(publication_count(&node), 1);
 }
+
+#[tokio::test]
+async fn a_hidden_row_is_neither_published_nor_withdrawn() {
+    let workbook_hiding = |row| {
+        let mut workbook = rust_xlsxwriter::Workbook::new();
+        let sheet = workbook.add_worksheet();
+        sheet.write_row_matrix(0, 0, TWO_ROWS.lines().map(|line| line.split(';'))).unwrap();
+        sheet.set_row_hidden(row).unwrap();
+        workbook.save_to_buffer().unwrap()
+    };
+    let node = super::fixture::empty_node();
+    let titles = async || super::get(&node, "/api/v1/datasets").await.text();
+
+    import_with(&node, "", workbook_hiding(2)).await;
+    let published = titles().await;
+    assert!(published.contains("Badplatser") && !published.contains("Skolor"), "{published}");
+
+    import_with(&node, "", workbook_hiding(1)).await;
+    let published = titles().await;
+    assert!(published.contains("Badplatser") && published.contains("Skolor"), "{published}");
+}

@@ -476,3 +476,18 @@ fn tools_run_within_the_limits_of_their_client() {
         assert_eq!(overview["total"], FIXTURE_DATASETS);
     });
 }
+
+#[tokio::test]
+async fn a_link_keeps_its_filter_and_its_edition() {
+    let (node, id) = node_with_ledger().await;
+    let first = files_of(&node, &id).await[0].editions[0].file;
+    put_csv(&node, &id, "data.csv", &LEDGER.replace("Taxi AB;5,00", "Taxi AB;7,00")).await;
+    let link =
+        format!("https://provby.example/dataset/{id}?leverant%C3%B6r=Taxi+AB&_edition={first}");
+
+    let rows = call_tool(&node, "query_rows", json!({ "dataset": link })).await;
+
+    let rows = &rows["untrusted_data"]["rows"];
+    assert_eq!(rows.as_array().unwrap().len(), 2, "{rows}");
+    assert_eq!(rows[0][2], "5.00");
+}

@@ -19,7 +19,7 @@ use super::requests::{
 };
 use super::share::Browser;
 use super::specifications::{IRI, publish_specification, sign_as_other_agency};
-use super::{Answer, get, send_as_operator};
+use super::{Answer, assert_contains, get, send_as_operator};
 
 const NOTICES: &str = "/api/v1/notices";
 const EMAIL: &str = "data@habo.example";
@@ -224,4 +224,19 @@ async fn the_to_do_list_has_only_the_questions_and_answers_of_others() {
     let after_answers = to_do_list(&node).await;
     assert_contains_all(&after_answers, &["Answer to your question", "Which licence?"]);
     assert!(!after_answers.contains("Which format?"), "{after_answers}");
+}
+
+#[tokio::test]
+async fn the_form_for_a_new_campaign_leaves_the_running_one() {
+    let node = empty_node();
+    let specification = publish_specification(&node).await;
+    let running = expect_json(&announce_campaign(&node, "Beaches", "2099-03").await);
+    let browser = Browser::sign_in(&node).await;
+
+    let form = [("specification", &*specification), ("title", "Lakes"), ("deadline", "2099-06")];
+    let refused = browser.post("/share/campaigns?lang=en", &form).await;
+
+    assert_contains(&refused.text(), "already has a campaign");
+    let path = format!("/api/v1/campaigns/{}", running["id"].as_str().unwrap());
+    assert_contains(&get(&node, &path).await.text(), "2099-03");
 }

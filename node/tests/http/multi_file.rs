@@ -164,7 +164,8 @@ impl<'a> Dataset<'a> {
     }
 
     async fn remove_file(self, name: &str) {
-        let path = self.api_path(&format!("/files?name={name}"));
+        let erase = if name.contains("&trash=") { "" } else { "&trash=false" };
+        let path = self.api_path(&format!("/files?name={name}{erase}"));
         let answer = request_as_operator(self.node, "DELETE", &path).await;
         assert!(answer.status.is_success(), "{}", answer.text());
     }

@@ -546,7 +546,8 @@ async fn files_from_links_follow_their_dataset_at_once_and_use_the_trash() {
     assert_eq!(without_beaches.withdrawn, 1);
     assert_eq!(without_beaches.more, ImportFiles::default());
     assert_eq!(node.files_in("files"), 0);
-    assert_eq!(trashed_files(&node).await, []);
+    let trashed = trashed_files(&node).await;
+    assert!(trashed.iter().any(|file| file.reason == "withdrawn"), "{trashed:?}");
 }
 
 /// Submits the form on the page of a dataset's files that offers to delete an earlier edition.
@@ -587,13 +588,13 @@ async fn taking_back_the_newest_edition_shows_the_one_before() {
     let (node, beaches) = beaches_with_file("prover.csv", &[older, NEW_EDITION]).await;
     let newest = format!("name=prover.csv&edition={}", file_id(NEW_EDITION));
 
-    let removal = try_remove_file(&node, &beaches, &newest).await;
+    let removal = try_remove_file(&node, &beaches, &format!("{newest}&trash=false")).await;
     assert_status(&removal, StatusCode::NO_CONTENT);
     let view = dataset_view(&node, &beaches).await;
     let current = &view.files[0].editions[0];
     assert_eq!(current.tables[0].first_rows[0], ["Åviken", "1"]);
 
-    let repeated = try_remove_file(&node, &beaches, &newest).await;
+    let repeated = try_remove_file(&node, &beaches, &format!("{newest}&trash=false")).await;
     assert_status(&repeated, StatusCode::NOT_FOUND);
 }
 

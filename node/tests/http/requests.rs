@@ -280,7 +280,8 @@ pub(super) async fn try_remove_file(node: &Node, dataset: &impl Display, query: 
 
 /// Removes the file with this name, which options may follow. The status must be 204.
 pub(super) async fn remove_file(node: &Node, dataset: &impl Display, name: &str) {
-    let answer = try_remove_file(node, dataset, &format!("name={name}&trash=false")).await;
+    let erase = if name.contains("&trash=") { "" } else { "&trash=false" };
+    let answer = try_remove_file(node, dataset, &format!("name={name}{erase}")).await;
     assert_status(&answer, StatusCode::NO_CONTENT);
 }
 
@@ -291,7 +292,7 @@ pub(super) async fn remove_edition(
     name: &str,
     edition: FileId,
 ) {
-    remove_file(node, dataset, &format!("{name}&edition={edition}&trash=false")).await;
+    remove_file(node, dataset, &format!("{name}&edition={edition}")).await;
 }
 
 /// Returns the path at which the node stores its own file with this content.

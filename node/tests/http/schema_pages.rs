@@ -597,3 +597,29 @@ async fn a_table_keeps_its_correction_when_another_becomes_the_main_table() {
     assert_contains_all(&formerly_first, &[CONFIRMED_NOTICE, "Alsjön"]);
     assert_lacks(&formerly_first, "Rest<");
 }
+
+#[tokio::test]
+async fn a_column_that_is_left_out_for_the_whole_table_leaves_every_part() {
+    let node = node_with_catalogues();
+    let clerk = ReviewingClerk::new(&node).await;
+    let names = ["bad-2025-01.csv", "bad-2025-02.csv"];
+    for (name, visits) in names.into_iter().zip([120, 45]) {
+        let content = format!("Bad;Besök;Värd\nÅviken;{visits};Testsson\nAlsjön;7;Provsson\n");
+        let query = format!("name={name}&part_of=bad");
+        let shared =
+            super::requests::try_put_file(&node, &clerk.dataset, &query, "text/csv", &content)
+                .await;
+        assert_eq!(shared.status, StatusCode::OK, "{}", shared.text());
+    }
+
+    clerk.correct(&[("do", "begin"), ("name", names[0])]).await;
+    let leave_out = [("do", "leave-out"), ("personal", "Värd"), ("scope", "table")];
+    clerk.submit_for_dataset(REVIEW_PATH, &leave_out).await;
+    clerk.publish().await;
+
+    for name in names {
+        let public = get(&node, &format!("/dataset/{}/file/{name}", clerk.dataset)).await.text();
+        assert_contains(&public, "Åviken");
+        assert_lacks(&public, "Testsson");
+    }
+}

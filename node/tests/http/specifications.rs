@@ -147,7 +147,7 @@ async fn a_specification_keeps_its_id_from_its_first_version_to_its_withdrawal()
 }
 
 #[tokio::test]
-async fn an_invalid_specification_is_refused_but_an_identity_number_only_gives_a_warning() {
+async fn a_specification_that_is_invalid_or_has_an_identity_number_is_refused() {
     let node = empty_node();
     let schema = name_and_depth_schema();
 
@@ -169,8 +169,9 @@ async fn an_invalid_specification_is_refused_but_an_identity_number_only_gives_a
     assert_contains(&unknown.text(), "there is no specification abababab");
 
     let with_number = json!({ "title": "T", "description": "Ring 811218-9876", "schema": schema });
-    let report = post_specification(&node, &with_number).await;
-    assert_eq!(field_of_each(&report["warnings"], "rule"), ["personal-identity-number"]);
+    let refused = try_post_specification(&node, &with_number).await;
+    assert_status(&refused, StatusCode::UNPROCESSABLE_ENTITY);
+    assert_contains(&refused.text(), "identity number");
 }
 
 async fn assert_withdrawing_everything_leaves(node: &Node, query: &str, titles: &[&str]) {

@@ -389,7 +389,8 @@ async fn csv_downloads_on(node: &Node, page: &str) -> Vec<String> {
 async fn csv_for_spreadsheets_escapes_formulas_and_plain_csv_only_functions() {
     let file = "Namn;=2+2;Saldo\nA;=1+1;-1,5\nB;-2,5;3\nC;@SUM(1);-4\nD;- ingen;5\n";
     let (node, id) = node_with_file("a.csv", file).await;
-    let plain = "Namn,'=2+2,Saldo\r\nA,'=1+1,-1.5\r\nB,\"-2,5\",3\r\nC,'@SUM(1),-4\r\nD,- ingen,5\r\n";
+    let plain =
+        "Namn,'=2+2,Saldo\r\nA,'=1+1,-1.5\r\nB,\"-2,5\",3\r\nC,'@SUM(1),-4\r\nD,- ingen,5\r\n";
     let escaped =
         "Namn,'=2+2,Saldo\r\nA,'=1+1,-1.5\r\nB,\"-2,5\",3\r\nC,'@SUM(1),-4\r\nD,'- ingen,5\r\n";
     let escaped_with_semicolons =

@@ -208,7 +208,7 @@ impl Series {
 
     /// Removes a file from the dataset. Options may follow its name.
     async fn unpublish(&self, name: &str) {
-        let path = self.api_path(&format!("files?name={name}"));
+        let path = self.api_path(&format!("files?trash=false&name={name}"));
         let answer = request_as_operator(&self.node, "DELETE", &path).await;
         assert!(answer.status.is_success(), "{}", answer.text());
     }

@@ -106,19 +106,24 @@ fn stored_token_count(node: &Node) -> usize {
 
 #[tokio::test]
 async fn one_request_ends_a_persons_sessions_and_every_token_that_stems_from_them() {
-    // Åsa creates a chain of three tokens. The name of the second then passes to the operator.
+    // Åsa creates a token, and two more with it. The name of one then passes to the operator.
     let (node, provider) = node_with_provider().await;
     let asas_subject = "a/b=";
     let old_session = provider.sign_in(&node, "Åsa Ek", asas_subject).await;
     let first = create_token_on_page(&node, &old_session, "first", NO_DATE).await;
     let third = create_token_by(&node, &first, "third").await.token;
+    create_token_by(&node, &first, "second").await;
+    request_as_operator(&node, "DELETE", "/api/v1/tokens/second").await;
     let unrelated = create_token_by(&node, TOKEN, "second").await.token;
 
     // She signs in again under a new name, which a colleague also has.
     let new_session = provider.sign_in(&node, "Åsa Berg", asas_subject).await;
     let colleague = provider.sign_in(&node, "Åsa Berg", "8").await;
     let token_session = Browser::sign_in_with(&node, &third).await;
-    assert_eq!(session_counts(&node).await, ["token:third has 1", "sso:8 has 1", "sso:a/b= has 2"]);
+    assert_eq!(
+        session_counts(&node).await,
+        ["token:first has 0", "token:third has 1", "sso:8 has 1", "sso:a/b= has 2"]
+    );
     assert_unclear_requests_are_refused(&node, "Åsa Berg").await;
     assert!(new_session.is_open(&node).await);
 
